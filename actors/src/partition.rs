@@ -288,7 +288,12 @@ impl PartitionHandle {
     }
 }
 
-async fn start_at(context: &Arc<Context>, home: usize, start: Start, permit: Option<Permit>) -> Outcome {
+async fn start_at(
+    context: &Arc<Context>,
+    home: usize,
+    start: Start,
+    permit: Option<Permit>,
+) -> Outcome {
     let request_id = start.request_id.filter(|_| start.business_key.is_none());
     let answered = start::at_home(context, home, start, permit).await?;
     family::told(context, answered, request_id).await
@@ -338,7 +343,9 @@ async fn note(context: &Context, record: Record) -> Outcome {
 
 fn class(ask: &Ask) -> Class {
     match ask {
-        Ask::Start(_) | Ask::StartAt(..) | Ask::Remove(_)
+        Ask::Start(_)
+        | Ask::StartAt(..)
+        | Ask::Remove(_)
         | Ask::Kept(_)
         | Ask::Deploy { .. }
         | Ask::PublishDraft(..)
@@ -347,7 +354,8 @@ fn class(ask: &Ask) -> Class {
         | Ask::Import(_)
         | Ask::Mail(MailAsk::Publish(_)) => Class::Begin,
         Ask::Install(_)
-        | Ask::Number(_) | Ask::Growth(_)
+        | Ask::Number(_)
+        | Ask::Growth(_)
         | Ask::Mail(MailAsk::Subscribe { .. } | MailAsk::Unsubscribe { .. })
         | Ask::Command {
             command:

@@ -33,7 +33,12 @@ struct Payload<'a> {
 }
 
 /// Carries out the start of a caller, or names the next home of its name.
-pub(crate) async fn at_home(context: &Context, home: usize, start: Start, permit: Option<Permit>) -> Outcome {
+pub(crate) async fn at_home(
+    context: &Context,
+    home: usize,
+    start: Start,
+    permit: Option<Permit>,
+) -> Outcome {
     let here = (context.partition, home);
     let newcomer = context.homes.decide(&context.ports, here, &start).await?;
     if let Newcomer::GoesOn(partition, home) = newcomer
@@ -62,7 +67,12 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
     start_as(context, start, Newcomer::Own, permit).await
 }
 
-async fn start_as(context: &Context, start: Start, newcomer: Newcomer, permit: Option<Permit>) -> Outcome {
+async fn start_as(
+    context: &Context,
+    start: Start,
+    newcomer: Newcomer,
+    permit: Option<Permit>,
+) -> Outcome {
     let mut digest = digest_of(&start);
     let earlier = || Some(encoding::digest_of(&payload_of(&start, &start.variables)));
     let store = context.ports.store.as_ref();
@@ -258,7 +268,10 @@ async fn begin(context: &Context, mut beginning: Beginning, permit: Option<Permi
     let (reply, answer) = oneshot::channel();
     let proposed = context.ports.store.proposed(beginning.proposal).map_err(failure::unreadable)?;
     // The name was known a moment ago. The next attempt finds its instance, or goes on.
-    if matches!(beginning.newcomer, Newcomer::GoesOn(..)) && proposed.is_none() && beginning.generation == 1 {
+    if matches!(beginning.newcomer, Newcomer::GoesOn(..))
+        && proposed.is_none()
+        && beginning.generation == 1
+    {
         return Err(failure::overtaken());
     }
     Box::pin(number::give(context, &mut beginning, proposed)).await?;

@@ -148,7 +148,15 @@ struct Cluster(Arc<Router>);
 
 impl Peers for Cluster {
     fn partitions(&self) -> u16 {
-        self.0.partitions()
+        self.0.config.cluster.partitions
+    }
+
+    fn planned_partitions(&self) -> u16 {
+        self.0.groups.refresh().planned()
+    }
+
+    fn open_partitions(&self) -> BoxFuture<'_, Result<u16, Failure>> {
+        Box::pin(async { Ok(self.0.newest_layout().await?.partitions()) })
     }
 
     fn install(&self, partition: Partition, install: Install) -> BoxFuture<'_, Result<(), String>> {

@@ -283,7 +283,8 @@ fn encode_endpoints(
 
 impl Collector for NodeState {
     fn encode(&self, mut encoder: DescriptorEncoder) -> Result<(), std::fmt::Error> {
-        let samples: Vec<Sample> = self.groups.iter().map(|group| Sample::of(group)).collect();
+        let samples: Vec<Sample> =
+            self.groups.replicas().iter().map(|group| Sample::of(group)).collect();
         for (name, help, value) in GAUGES {
             let mut family = encoder.encode_descriptor(name, help, None, MetricType::Gauge)?;
             for sample in &samples {

@@ -37,7 +37,8 @@ impl Store {
     /// True if it has an entry or a row of the partition.
     #[must_use]
     pub fn has_replica(&self, partition: Partition) -> bool {
-        self.log.group(partition).lock().last.is_some() || self.reader(partition).applied().is_some()
+        self.log.group(partition).lock().last.is_some()
+            || self.reader(partition).applied().is_some()
     }
 
     /// The floor of a partition, if this node has ever given it up.
@@ -88,7 +89,8 @@ impl Store {
             return Err(io::Error::other(format!("partition {partition} is in use or damaged")));
         }
         let (shared, snapshots) = (self.state.shared.clone(), self.snapshots.clone());
-        if self.log.group(partition).lock().last.max(self.reader(partition).applied()) > Some(floor) {
+        if self.log.group(partition).lock().last.max(self.reader(partition).applied()) > Some(floor)
+        {
             return Ok(false);
         }
         let had_replica = self.has_replica(partition);
@@ -100,7 +102,8 @@ impl Store {
         let dropped = self.state.shared.blocking(move || {
             // A checkpoint of the old rows must not become its snapshot afterwards.
             let _no_checkpoint = lock(&snapshots.building);
-            let (start, mut batch) = (keys::group_prefix(partition).to_vec(), WriteBatch::default());
+            let (start, mut batch) =
+                (keys::group_prefix(partition).to_vec(), WriteBatch::default());
             batch.delete_range(&start, &keys::after_prefix(&start));
             shared.drop_rows(partition, batch, bytes)?;
             snapshots.forget(partition);

@@ -33,7 +33,11 @@ pub(crate) struct Slots<T> {
 
 impl<T> Slots<T> {
     /// `empty` makes the values of the partitions that may come.
-    pub(crate) fn new(mut all: Vec<T>, count: PartitionCount, empty: impl Fn(Partition) -> T) -> Self {
+    pub(crate) fn new(
+        mut all: Vec<T>,
+        count: PartitionCount,
+        empty: impl Fn(Partition) -> T,
+    ) -> Self {
         all.extend((count.get()..Partition::COUNT_MAX).map(|it| empty(Partition(it))));
         Self { all, count }
     }

@@ -128,11 +128,7 @@ impl Store {
         Ok(Self::of(data, log, state, snapshots))
     }
 
-    fn of(
-        data: &Path, log: Log,
-        state: State,
-        snapshots: Arc<Snapshots>,
-    ) -> Self {
+    fn of(data: &Path, log: Log, state: State, snapshots: Arc<Snapshots>) -> Self {
         let (fatal, remembering) = (log.shared.fatal.clone(), Mutex::default());
         Self { folder: data.to_owned(), log, state, snapshots, fatal, remembering }
     }
@@ -145,7 +141,9 @@ impl Store {
 
     /// Number of partitions.
     #[must_use]
-    pub fn partitions(&self) -> u16 { self.log.shared.groups.count.get() }
+    pub fn partitions(&self) -> u16 {
+        self.log.shared.groups.count.get()
+    }
 
     /// The highest level of any partition here.
     ///

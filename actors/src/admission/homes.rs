@@ -68,11 +68,7 @@ impl Homes {
     ) -> Result<Newcomer, Failure> {
         let under_way = self.under_way.clone().read_owned().await;
         let counts = ports.store.partition_counts().map_err(failure::unreadable)?;
-        let homes = counts.iter().enumerate().skip(home);
-        let mut homes = homes.filter_map(|(at, count)| Some((start.home(*count)?, at))).peekable();
-        // A start that goes on after a weak block comes straight to its instance.
-        let is_home = homes.peek().is_some_and(|it| it.0 == partition);
-        let Some((next, at)) = homes.find(|it| is_home && it.0 != partition) else {
+        let Some((next, at)) = next_home(start, &counts, (partition, home)) else {
             return Ok(Newcomer::Stays { _under_way: under_way });
         };
         drop(under_way);
@@ -88,4 +84,17 @@ impl Homes {
         }
         Ok(Newcomer::GoesOn(next, at))
     }
+}
+
+/// The first later home of a name that is another partition, and its number.
+fn next_home(
+    start: &Start,
+    counts: &[u16],
+    (partition, home): (Partition, usize),
+) -> Option<(Partition, usize)> {
+    let homes = counts.iter().enumerate().skip(home);
+    let mut homes = homes.filter_map(|(at, count)| Some((start.home(*count)?, at)));
+    // A start that goes on after a weak block comes straight to its instance, whatever its name.
+    homes.next().filter(|it| it.0 == partition)?;
+    homes.find(|it| it.0 != partition)
 }

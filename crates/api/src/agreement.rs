@@ -27,7 +27,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 /// Works for ever.
 pub async fn run(api: Api, router: Arc<Router>) {
-    let group = &router.groups[0];
+    let group = &router.groups.first;
     loop {
         tokio::time::sleep(PAUSE).await;
         let drafts = group.actors().and_then(|_| group.reader.kept(|it| it.process_drafts()).ok());

@@ -30,7 +30,7 @@ mod test_clock;
 
 pub use methods::{HandoverPart, object_name};
 
-pub use local::Local;
+pub use local::{CreatedHere, Local};
 
 use std::convert::Infallible;
 use std::sync::Arc;

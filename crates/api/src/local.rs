@@ -1,7 +1,7 @@
 //! What some methods need of their own node, beside their backend.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
 use actors::ports::Clock;
@@ -10,10 +10,19 @@ use tokio::sync::Semaphore;
 use super::Api;
 use super::access::apps::AppsHere;
 use super::access::too_often;
+use super::backend::Later;
 use super::error::{Answered, ApiError};
-use super::test_clock::TestClock;
+use super::test_clock::{Backlog, TestClock};
 use cluster::outside::NodeOutside;
 use cluster::router::{Router, Source};
+
+/// The tenants that were created by a command, as this node runs them.
+pub trait CreatedHere: Send + Sync {
+    /// False while the tenant sleeps.
+    fn is_awake(&self, name: &str) -> bool;
+    /// Wakes a tenant. It stays awake as long as the second value is kept.
+    fn wake<'a>(&'a self, name: &'a str) -> Later<'a, (Source, Box<dyn Send + Sync>)>;
+}
 
 /// One tenant on this node.
 pub struct Local {
@@ -26,6 +35,8 @@ pub struct Local {
     pub(super) proofs: Arc<Seats>,
     /// All tenants, for backups. Only the server itself has them.
     pub tenants: OnceLock<Arc<[Source]>>,
+    /// Only the server itself has them.
+    pub created: OnceLock<Weak<dyn CreatedHere>>,
     /// A node sends one piece of an upload at a time. So a command waits behind few of them.
     pub(super) piece_turn: Semaphore,
     pub(super) test_clock: Option<TestClock>,
@@ -45,9 +56,38 @@ impl Local {
             exports,
             proofs: Arc::default(),
             tenants,
+            created: OnceLock::new(),
             apps: Arc::default(),
             piece_turn: Semaphore::new(1),
         })
+    }
+
+    pub(super) fn created(&self) -> Answered<Arc<dyn CreatedHere>> {
+        self.created.get().and_then(Weak::upgrade).ok_or_else(ApiError::not_ready)
+    }
+
+    /// When the replicas on this node have something to do although no request comes. A time in the past
+    /// stands for work that is under way, and for rows that can't be read.
+    pub fn next_work(&self) -> Option<engine::Millis> {
+        let now = self.router.accounts.clock.now();
+        let of = |group: Arc<cluster::raft::Group>| {
+            let (rows, backlog) = (&group.reader, Backlog::read(&group.reader, now)?);
+            let is_busy = !backlog.unsettled().is_empty()
+                || !rows.undistributed()?.is_empty()
+                || !rows.undistributed_changes()?.is_empty()
+                || group.removal.backlog.load(std::sync::atomic::Ordering::Relaxed) > 0;
+            Ok::<_, raft_store::ReadError>(if is_busy {
+                Some(engine::Millis(0))
+            } else {
+                backlog.next_due
+            })
+        };
+        self.router
+            .groups
+            .replicas()
+            .into_iter()
+            .filter_map(|it| of(it).unwrap_or(Some(engine::Millis(0))))
+            .min()
     }
 }
 

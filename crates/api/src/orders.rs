@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 /// Works for ever.
 pub async fn run(router: Arc<Router>) {
-    let group = &router.groups[0];
+    let group = &router.groups.first;
     loop {
         let changed = group.reader.order_changed();
         let orders = group.actors().and_then(|_| group.reader.orders().ok()).unwrap_or_default();
@@ -36,7 +36,7 @@ pub async fn run(router: Arc<Router>) {
 
 async fn next_portion(router: &Arc<Router>, row: &OrderRow) -> Result<(), ApiError> {
     let number = row.tried / PORTION_ITEMS;
-    let items = router.groups[0].reader.order_portion(row.id, number).map_err(unreadable)?;
+    let items = router.groups.first.reader.order_portion(row.id, number).map_err(unreadable)?;
     let results = items.into_iter().map(async |OrderItem { key, .. }| {
         let answer = router.ask(ask(&row.order, Some(row.id), key)).await;
         result(key, answer.map(|(_, it)| it.body).map_err(Failure::into))

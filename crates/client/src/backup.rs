@@ -25,8 +25,25 @@ impl Client {
     /// # Errors
     /// As [`Client::call`].
     pub async fn take_backup(&self) -> Result<(v1::BackupHead, BackupStream), Error> {
+        self.take_backup_of(None).await
+    }
+
+    /// The same for a server that may have created tenants: an empty text for the server, and then each of
+    /// the `created_tenants` in its head.
+    ///
+    /// # Errors
+    /// As [`Client::call`].
+    pub async fn take_backup_of(
+        &self,
+        created_tenant: Option<&str>,
+    ) -> Result<(v1::BackupHead, BackupStream), Error> {
+        let request = v1::TakeBackupRequest { created_tenant: created_tenant.map(str::to_owned) };
         let patience = self.patience(true, CUT_WAIT_MS);
-        let opened = self.nodes.stream(proto::TAKE_BACKUP, Bytes::new(), patience);
+        let opened = self.nodes.stream(
+            proto::TAKE_BACKUP,
+            Bytes::from(prost::Message::encode_to_vec(&request)),
+            patience,
+        );
         let mut stream = BackupStream { parts: opened.await?, end: v1::BackupEnd::default() };
         match stream.part().await? {
             Part::Head(head) => Ok((head, stream)),

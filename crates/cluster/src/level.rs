@@ -105,6 +105,11 @@ fn others(router: &Router, group: &Group) -> impl Iterator<Item = NodeId> {
 /// The highest level that all members allow in answers `since` a time, if it is above the present one.
 fn next_level(router: &Router, group: &Group, since: Millis) -> Option<Level> {
     let (level, own) = (group.reader.level().ok()?, router.config.upgrade.allowed());
+    // All members have allowed the level of partition 0 before a partition was added.
+    if group.partition.0 >= router.config.cluster.partitions && level < engine::GrowthChange::LEVEL
+    {
+        return Some(engine::GrowthChange::LEVEL);
+    }
     let mut allowed = others(router, group).map(|node| {
         let heard = router.accounts.heard_from(node);
         Some(

@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::config::Config;
 use crate::disk::{Disk, Space};
-use crate::members::{Layout, Roster, Seats};
+use crate::members::{Layout, Roster};
 use crate::peer::{Kind, Link, Links};
 use crate::raft::{Checksums, Groups, Leadership, Memory, Placement};
 use reads::clock::{ClusterClock, passed_ms};
@@ -189,7 +189,11 @@ impl Accounts {
         for (link, answer) in links.iter().zip(answers) {
             if let Some((account, _)) = answer {
                 account.more.layout.iter().for_each(|it| self.groups.hear(it));
-                account.more.leaderships.iter().for_each(|it| self.groups.hear_leader(link.node(), *it));
+                account
+                    .more
+                    .leaderships
+                    .iter()
+                    .for_each(|it| self.groups.hear_leader(link.node(), *it));
                 heard.insert(link.node(), Heard { account: account.into(), at });
             } else if let Some(last) = heard.get_mut(&link.node()) {
                 // It may have started again since its last answer.
@@ -256,9 +260,9 @@ impl Accounts {
             voters.contains(&own) && silent > 0 && (silent + forgetful) * 2 > voters.len()
         };
         let layout = self.groups.layout();
-        let (Seats { now, next }, all) = (layout.of(partition), [roster.present(), roster.goal()]);
-        let sets = std::iter::once(now).chain(next);
-        let mut sets = sets.flat_map(|it| if it.is_empty() { all.to_vec() } else { vec![it.clone()] });
+        let (sets, all) = (layout.of(partition).all_sets(), [roster.present(), roster.goal()]);
+        let mut sets =
+            sets.flat_map(|it| if it.is_empty() { all.to_vec() } else { vec![it.clone()] });
         roster.part_of(own).is_some()
             && !roster.ids().iter().any(knows_better)
             && !sets.any(may_hide_one)
@@ -286,9 +290,7 @@ impl Accounts {
     pub(crate) fn harm(&self, node: NodeId) -> Harm {
         match node == self.links.members.node {
             true => self.groups.first.harm(),
-            false => {
-                self.heard().get(&node).map(|it| it.account.more.harm).unwrap_or_default()
-            }
+            false => self.heard().get(&node).map(|it| it.account.more.harm).unwrap_or_default(),
         }
     }
 
@@ -309,7 +311,8 @@ impl Accounts {
                 applied_index: group.applied_index(),
             })
         };
-        let (store, layout) = (self.groups.store(), Some(self.groups.layout()).filter(|it| it.revision > 0));
+        let (store, layout) =
+            (self.groups.store(), Some(self.groups.layout()).filter(|it| it.revision > 0));
         let partitions = (0..store.partitions()).map(Partition);
         let mut damages = self.damages.get().into_iter().flatten();
         let is_damaged = damages.any(|it| it.harm() > Harm::Sound);

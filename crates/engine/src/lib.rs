@@ -114,7 +114,9 @@ pub use record::process_draft::{
 pub use record::stored_family::StoredFamily;
 pub use record::switch::StartSwitch;
 pub use record::{
-    AccessChange, Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply, GrowthChange, INSTANCE_BYTES_MAX, NumberSeries, RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,
+    AccessChange, Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply,
+    GrowthChange, INSTANCE_BYTES_MAX, NumberSeries, RECORD_BYTES_MAX, Record, Replied, Request,
+    stored_bytes,
 };
 pub use rejection::Rejection;
 pub use rights::{Denied, Shown, Sight, Work, check_own_start, problems_of_own_start};

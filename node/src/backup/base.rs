@@ -109,7 +109,7 @@ impl<'a> Taker<'a> {
     }
 
     async fn claim(&mut self) -> Result<String, Coded> {
-        let (archive, first) = (&self.shift.archive, &self.shift.tenants[0].router.groups[0]);
+        let (archive, first) = (&self.shift.archive, &self.shift.tenants[0].router.groups.first);
         self.shift.check_tenants()?;
         // A node that is cut off would outbid the true leader again and again.
         let leads = first.barrier.pass().await;
@@ -136,10 +136,15 @@ fn describe(tenants: &[Source], views: &[View]) -> (Manifest, Position, u64) {
         version: env!("CARGO_PKG_VERSION").into(),
         store_format: raft_store::FORMAT_VERSION,
         level: views.iter().map(|it| it.level).max().unwrap_or_default(),
-        tenants: names().map(|(name, view)| Tenant { name, indexes: view.indexes() }).collect(),
+        tenants: tenants
+            .iter()
+            .zip(views)
+            .map(|(it, view)| Tenant::of(&it.router.config, view.indexes()))
+            .collect(),
         lost_objects: Vec::new(),
         files: Vec::new(),
         stopped: None,
+        created: Vec::new(),
     };
     (manifest, names().map(|(name, view)| (name, view.points.clone())).collect(), at_ms)
 }

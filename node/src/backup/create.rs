@@ -15,7 +15,7 @@ use super::manifest::{BEGUN, File, MANIFEST, Manifest, Tenant, sha256};
 use super::place::{Place, TRANSFERS_MAX};
 use super::stopped;
 use crate::logging;
-use cluster::config::{BackupConfig, Config};
+use cluster::config::{BackupConfig, CREATED, Config};
 use cluster::exit_error::Coded;
 
 /// How often a backup is begun, if it breaks off again and again. Each further endpoint allows one more.
@@ -38,14 +38,13 @@ pub(crate) async fn create(
     }
     let taken = match node {
         Some((config, fatal)) => Ok(Box::pin(stopped::take(&place, &config, fatal)).await?),
-        None => take(&place, flags.clone()).await?,
+        None => Box::pin(take_all(&place, flags)).await?,
     };
     let manifest = match taken {
         Ok(manifest) => manifest,
         Err(error) => return Ok(flags.finish(Err(error))),
     };
-    manifest.check(&place).await?;
-    manifest.write(&place).await?;
+    manifest.finish(&place).await?;
     let manifest = Manifest::read(&place).await?;
     let mut document = json!(manifest);
     (document["files"], document["bytes"]) = (json!(manifest.files.len()), json!(manifest.bytes()));
@@ -53,15 +52,33 @@ pub(crate) async fn create(
     Ok(flags.finish(Ok((document, text))))
 }
 
+/// Stores the files of the server, and a whole backup of each created tenant below them.
+async fn take_all(place: &Place, flags: &Flags) -> Result<Result<Manifest, Error>, Coded> {
+    let taken = take(place, flags.clone(), "").await?;
+    for folder in taken.iter().flat_map(|it| &it.created) {
+        let own = place.within(CREATED).within(folder);
+        match take(&own, flags.clone(), folder).await? {
+            Ok(manifest) => manifest.finish(&own).await?,
+            Err(error) => return Ok(Err(error)),
+        }
+    }
+    Ok(taken)
+}
+
 /// Stores the files of a backup. If its node fails, it begins again at the next endpoint. That needs a
 /// new cut, because only the failed node had the rows of the old one. The inner error is that of the cluster.
-async fn take(place: &Place, mut flags: Flags) -> Result<Result<Manifest, Error>, Coded> {
+async fn take(
+    place: &Place,
+    mut flags: Flags,
+    created: &str,
+) -> Result<Result<Manifest, Error>, Coded> {
     let (mut attempt, attempts_max) = (1, ATTEMPTS_MAX.max(flags.endpoint.len()));
     loop {
-        let (head, stream) = match async { flags.client().await?.take_backup().await }.await {
-            Ok(opened) => opened,
-            Err(error) => return Ok(Err(error)),
-        };
+        let (head, stream) =
+            match async { flags.client().await?.take_backup_of(Some(created)).await }.await {
+                Ok(opened) => opened,
+                Err(error) => return Ok(Err(error)),
+            };
         let mut manifest = begin(head);
         place.write(BEGUN, format!("{}\n", manifest.id).into()).await?;
         match receive(stream, place, &mut manifest).await? {
@@ -80,7 +97,11 @@ async fn take(place: &Place, mut flags: Flags) -> Result<Result<Manifest, Error>
 
 /// The manifest of a backup that has no files yet.
 pub(super) fn begin(head: v1::BackupHead) -> Manifest {
-    let tenant = |v1::BackupTenant { name, indexes }| Tenant { name, indexes };
+    let tenant = |v1::BackupTenant { name, indexes, founded_with }| Tenant {
+        name,
+        indexes,
+        founded_with: founded_with.map(|it| it as u16),
+    };
     let taken_at = jiff::Timestamp::from_millisecond(head.taken_at_ms).unwrap_or_default();
     Manifest {
         id: Uuid::now_v7(),
@@ -94,6 +115,7 @@ pub(super) fn begin(head: v1::BackupHead) -> Manifest {
         lost_objects: Vec::new(),
         files: Vec::new(),
         stopped: None,
+        created: head.created_tenants,
     }
 }
 

@@ -38,6 +38,9 @@ pub(super) struct Manifest {
     /// Set if it was read from the folder of a stopped node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) stopped: Option<Stopped>,
+    /// The folders below `created` that have the backups of created tenants.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) created: Vec<String>,
 }
 
 /// The stopped node that a backup was read from.
@@ -54,6 +57,9 @@ pub(super) struct Tenant {
     pub(super) name: String,
     /// For each partition, the last index that the backup contains.
     pub(super) indexes: Vec<u64>,
+    /// The number of partitions at its founding, if some were added since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) founded_with: Option<u16>,
 }
 
 /// A file with rows of a partition, or with an upload that S3 keeps.
@@ -78,6 +84,21 @@ pub(super) fn sha256(content: impl AsRef<[u8]>) -> String {
     hex(&fingerprint(content))
 }
 
+impl Tenant {
+    pub(super) fn of(config: &cluster::config::Config, indexes: Vec<u64>) -> Self {
+        Self {
+            name: config.source.tenant.clone(),
+            founded_with: config.cluster.founded_with(indexes.len()),
+            indexes,
+        }
+    }
+
+    /// What `cluster.partitions` has to be.
+    pub(super) fn partitions(&self) -> u16 {
+        self.founded_with.unwrap_or(self.indexes.len() as u16)
+    }
+}
+
 impl Manifest {
     /// Writes it, with a checksum of its own. From then on the backup counts as whole.
     pub(super) async fn write(&self, place: &Place) -> Result<(), Coded> {
@@ -85,6 +106,12 @@ impl Manifest {
         let sha256 = sha256(content.to_string());
         let all = json!({"quorate_backup": FORMAT, "sha256": sha256, "content": content});
         place.write(MANIFEST, format!("{all:#}\n").into()).await
+    }
+
+    /// Reads every file back, and only then writes it.
+    pub(super) async fn finish(&self, place: &Place) -> Result<(), Coded> {
+        self.check(place).await?;
+        self.write(place).await
     }
 
     /// Reads it, if it is whole and this program knows its formats.
@@ -146,6 +173,9 @@ impl Manifest {
         );
         for tenant in self.tenants.iter().filter(|it| !it.name.is_empty()) {
             text += &format!("\nit has the tenant {}", tenant.name);
+        }
+        if !self.created.is_empty() {
+            text += &format!("\nit has {} created tenant(s)", self.created.len());
         }
         if let Some(Stopped { node, entries_left_out }) = self.stopped {
             text += &format!(

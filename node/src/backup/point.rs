@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::archive::{Archive, BACKUPS, Base, GENERATION, Kept, LOG, Label, Segment, time};
 use super::manifest::{Manifest, check_formats};
 use super::place::Place;
-use cluster::config::BackupConfig;
+use cluster::config::{BackupConfig, CREATED};
 use cluster::exit_error::Coded;
 
 /// Segments that are read at a time. Most of them are small.
@@ -55,12 +55,16 @@ pub(super) struct Point {
     pub(super) notes: Vec<String>,
 }
 
+impl Until {
+    pub(super) const LATEST: Self = Self(u64::MAX);
+}
+
 impl FromStr for Until {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         if text == "latest" {
-            return Ok(Self(u64::MAX));
+            return Ok(Self::LATEST);
         }
         let time = text.parse::<jiff::Timestamp>().ok();
         let ms = time.and_then(|it| u64::try_from(it.as_millisecond()).ok());
@@ -92,7 +96,16 @@ pub(crate) async fn list(address: &str, config: &BackupConfig) -> Result<String,
 /// # Errors
 /// If there is no backup, or one that is not whole, or that this program can't restore.
 pub(crate) async fn verify(address: &str, config: &BackupConfig) -> Result<String, Coded> {
-    let all = match Found::at(address, config).await? {
+    let found = Found::at(address, config).await?;
+    let (created, mut text) = (found.created(config).await?, verify_one(found).await?);
+    for (_, found) in created {
+        text = text + "\n" + &verify_one(found).await?;
+    }
+    Ok(text)
+}
+
+async fn verify_one(found: Found) -> Result<String, Coded> {
+    let all = match found {
         Found::Archives(all) => all,
         Found::Single(place, manifest) => {
             manifest.check(&place).await?;
@@ -151,6 +164,53 @@ impl Found {
             }
         }
         if all.is_empty() { Err(none) } else { Ok(Self::Archives(all)) }
+    }
+
+    /// The backups of the created tenants below these, each with the name of its folder.
+    async fn created(&self, config: &BackupConfig) -> Result<Vec<(String, Self)>, Coded> {
+        let mut all = Vec::new();
+        match self {
+            Self::Single(place, manifest) => {
+                all.extend(Self::below(place, &manifest.created, config).await?)
+            }
+            Self::Archives(archives) => {
+                for (_, archive) in archives {
+                    all.extend(Self::in_archive(archive, config).await?);
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// Those of a backup that names them. None may be missing.
+    pub(super) async fn below(
+        place: &Place,
+        folders: &[String],
+        config: &BackupConfig,
+    ) -> Result<Vec<(String, Self)>, Coded> {
+        let mut all = Vec::new();
+        for folder in folders {
+            all.push((
+                folder.clone(),
+                Self::at(&format!("{place}/{CREATED}/{folder}"), config).await?,
+            ));
+        }
+        Ok(all)
+    }
+
+    /// Those of an archive. A new tenant may not have finished its first one.
+    pub(super) async fn in_archive(
+        archive: &Archive,
+        config: &BackupConfig,
+    ) -> Result<Vec<(String, Self)>, Coded> {
+        let mut all = Vec::new();
+        for folder in archive.0.list(&format!("{CREATED}/")).await? {
+            match Self::below(&archive.0, &[folder.trim_end_matches('/').into()], config).await {
+                Err(error) if error.code == "BACKUP_NOT_FOUND" => {}
+                found => all.extend(found?),
+            }
+        }
+        Ok(all)
     }
 
     /// The last state at or before a time, for a cluster of this generation. Its log is checked, but
@@ -215,7 +275,7 @@ impl Contents {
 
     fn line(&self, kept: &Kept) -> String {
         let mut line = format!("  backup {} at {}", kept.id, time(kept.at_ms));
-        if let ([_, ..], end) = self.way(kept, Until(u64::MAX)) {
+        if let ([_, ..], end) = self.way(kept, Until::LATEST) {
             line += &format!(", with the log up to {}", time(end));
         }
         line

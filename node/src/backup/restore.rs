@@ -12,16 +12,18 @@ use endpoints::Bucket;
 use engine::Partition;
 use futures::TryStreamExt;
 use raft_store::{FatalHook, Store};
+use uuid::Uuid;
 
 use super::manifest::{File, Manifest, Tenant};
 use super::place;
 use super::point::{Found, Point, Until, segments};
 use crate::data_folder::{RESTORING, open_store, unwritable};
-use cluster::config::Config;
+use cluster::config::{Config, CreatedTenant};
 use cluster::exit_error::Coded;
 use cluster::members::Members;
 use cluster::outside::CLAIM;
 use cluster::raft::Voter;
+use cluster::router::CreatedTenants;
 
 /// Restores the node of a configuration, and says what comes next.
 ///
@@ -34,34 +36,52 @@ pub(crate) async fn restore(
     fatal: FatalHook,
 ) -> Result<String, Coded> {
     let (found, data) = (Found::at(address, &config.backup).await?, &config.node.data);
-    let fits = |manifest: &Manifest| check_fits(manifest, config);
+    let (fits, is_single) =
+        (|manifest: &Manifest| check_fits(manifest, config), matches!(found, Found::Single(..)));
     let mut point = found.point(until, config.cluster.generation, &fits).await?;
-    let (manifest, place) = (&point.manifest, &point.archive.0);
-    let generations = generations(manifest, config)?;
-    let tenants = manifest.tenants.iter().map(|it| config_of(it, manifest, config));
-    let tenants: Vec<&Config> = tenants.collect::<Result<_, _>>()?;
-
-    manifest.check(place).await?;
+    let mut created = Box::pin(created_points(&point, is_single, until, config)).await?;
+    // Nodes that were restored to different cuts refuse each other.
+    let id = created
+        .iter()
+        .fold(point.manifest.id, |id, it| Uuid::new_v5(&id, it.1.manifest.id.as_bytes()));
     let members = Members::open(config, fatal.clone())?;
-    let folder = members.restored_folder(manifest.id, config.cluster.generation);
-    check_unclaimed(manifest, &tenants, &folder).await?;
+    let folder = members.restored_folder(id, config.cluster.generation);
+    for (config, Point { manifest, archive, .. }) in
+        created.iter().map(|it| (&it.0, &it.1)).chain([(config, &point)])
+    {
+        generations(manifest, config)?;
+        manifest.check(&archive.0).await?;
+        check_unclaimed(manifest, &configs_of(manifest, config)?, &folder).await?;
+    }
+
     place::write(data, RESTORING, b"").await.map_err(unwritable)?;
-    members.found_restored(manifest.id, config.cluster.generation);
-    let open = |it: &&Config| open_store(it, fatal.clone());
-    let stores: Vec<Store> = tenants.iter().map(open).collect::<Result<_, _>>()?;
-    write_rows(&point, &stores).await?;
-    let mut lost = Vec::new();
-    for (tenant, store) in tenants.into_iter().zip(stores) {
-        lost.extend(copy_uploads(&point, &store, tenant, &folder).await?);
-        for partition in (0..store.partitions()).map(Partition) {
-            let begun = store.begin_restored(partition, members.roster().peers(), generations);
-            begun.await.map_err(unwritable)?;
-        }
-        store.close().map_err(unwritable)?;
-        Voter::open(&tenant.node.data).allow().map_err(unwritable)?;
+    members.found_restored(id, config.cluster.generation);
+    let listed = Box::pin(fill(&mut point, config, (&members, &folder), &fatal)).await?;
+    for tenant in listed.by_name.values() {
+        let is_its = |it: &Config| it.created.as_ref().is_some_and(|it| it.id == tenant.id);
+        let Some((config, own)) = created.iter_mut().find(|it| is_its(&it.0)) else {
+            point.notes.push(format!(
+                "warning: the tenant {} had no backup by then, and begins empty",
+                tenant.name
+            ));
+            continue;
+        };
+        Box::pin(fill(own, config, (&members, &folder), &fatal)).await?;
+        point.manifest.lost_objects.append(&mut own.manifest.lost_objects);
     }
     finish(data).map_err(unwritable)?;
-    point.manifest.lost_objects = lost;
+
+    let last = created
+        .iter()
+        .filter_map(|it| it.1.manifest.taken_at.parse::<jiff::Timestamp>().ok())
+        .max();
+    if let Some(last) =
+        last.filter(|it| !is_single && Some(*it) > point.manifest.taken_at.parse().ok())
+    {
+        point
+            .notes
+            .push(format!("the created tenants go further; give all nodes --until {last} instead"));
+    }
     let Point { manifest, mut notes, .. } = point;
     let (generation, backup) = (config.cluster.generation, manifest.summary());
     let mut lines = vec![format!(
@@ -78,10 +98,73 @@ pub(crate) async fn restore(
     Ok(lines.join("\n"))
 }
 
+/// For each created tenant that had a backup at the time, its configuration and the state to restore.
+async fn created_points(
+    server: &Point,
+    is_single: bool,
+    until: Until,
+    config: &Config,
+) -> Result<Vec<(Config, Point)>, Coded> {
+    let found = match is_single {
+        true => Found::below(&server.archive.0, &server.manifest.created, &config.backup).await?,
+        false => Found::in_archive(&server.archive, &config.backup).await?,
+    };
+    let mut all = Vec::new();
+    for (folder, found) in found {
+        let Some((name, id)) = CreatedTenant::of_folder(&folder) else { continue };
+        // The parts of one backup are taken one after the other.
+        let until = if is_single { Until::LATEST } else { until };
+        let point = match found.point(until, config.cluster.generation, &|_| Ok(())).await {
+            Err(error) if error.code == "BACKUP_NOT_FOUND" => continue,
+            point => point?,
+        };
+        let partitions = point.manifest.tenants.first().map_or(1, Tenant::partitions);
+        let tenant =
+            CreatedTenant { name: name.into(), id, partitions, ..CreatedTenant::default() };
+        all.push((config.of_created(&tenant), point));
+    }
+    Ok(all)
+}
+
+/// Writes the stores of a server or of a created tenant. It returns the created tenants that their rows name.
+async fn fill(
+    point: &mut Point,
+    config: &Config,
+    (members, folder): (&Members, &str),
+    fatal: &FatalHook,
+) -> Result<CreatedTenants, Coded> {
+    let (generations, tenants) =
+        (generations(&point.manifest, config)?, configs_of(&point.manifest, config)?);
+    let open = |it: &&Config| open_store(it, fatal.clone());
+    let stores: Vec<Store> = tenants.iter().map(open).collect::<Result<_, _>>()?;
+    for (tenant, store) in point.manifest.tenants.iter().zip(&stores) {
+        store.grow(tenant.indexes.len() as u16).map_err(unwritable)?;
+    }
+    write_rows(point, &stores).await?;
+    let created = CreatedTenants::read(&stores[0].reader(Partition(0)), 0)
+        .map_err(|it| unwritable(it.into()))?;
+    let mut lost = Vec::new();
+    for (tenant, store) in tenants.into_iter().zip(stores) {
+        lost.extend(copy_uploads(point, &store, tenant, folder).await?);
+        for partition in (0..store.partitions()).map(Partition) {
+            let begun = store.begin_restored(partition, members.roster().peers(), generations);
+            begun.await.map_err(unwritable)?;
+        }
+        store.close().map_err(unwritable)?;
+        Voter::open(&tenant.node.data).allow().map_err(unwritable)?;
+    }
+    point.manifest.lost_objects = lost;
+    Ok(created.unwrap_or_default())
+}
+
+fn configs_of<'a>(manifest: &Manifest, server: &'a Config) -> Result<Vec<&'a Config>, Coded> {
+    manifest.tenants.iter().map(|it| config_of(it, manifest, server)).collect()
+}
+
 /// Refuses a configuration or a data folder that can't take a backup.
 fn check_fits(manifest: &Manifest, config: &Config) -> Result<(), Coded> {
     generations(manifest, config)?;
-    manifest.tenants.iter().try_for_each(|it| config_of(it, manifest, config).map(drop))?;
+    configs_of(manifest, config)?;
     if config.cluster.peers.iter().all(|it| it.id != config.node.id) {
         let message = "cluster.peers must list all nodes that are restored, this one too";
         return Err(Coded::config("CONFIG_PEERS", message));
@@ -142,7 +225,7 @@ fn generations(manifest: &Manifest, config: &Config) -> Result<u64, Coded> {
 
 /// The configuration of a tenant of the backup, if it can take everything.
 fn config_of<'a>(
-    Tenant { name, indexes }: &Tenant,
+    tenant @ Tenant { name, .. }: &Tenant,
     manifest: &Manifest,
     server: &'a Config,
 ) -> Result<&'a Config, Coded> {
@@ -150,10 +233,11 @@ fn config_of<'a>(
         let message = format!("the backup has the tenant {name}; configure [tenants.{name}] too");
         return Err(Coded::config("CONFIG_TENANT", message));
     };
-    let (id, had, has) = (&config.cluster.id, indexes.len(), config.cluster.partitions);
-    if had != usize::from(has) {
+    let (id, had, has) = (&config.cluster.id, tenant.partitions(), config.cluster.partitions);
+    if had != has {
+        let had_them = if tenant.founded_with.is_some() { "was founded with" } else { "has" };
         let message = format!(
-            "`{id}` has {had} partitions in the backup, {has} are configured; set cluster.partitions = {had}"
+            "`{id}` {had_them} {had} partitions in the backup, {has} are configured; set cluster.partitions = {had}"
         );
         return Err(Coded::config("BACKUP_OF_OTHER_PARTITIONS", message));
     }

@@ -4,7 +4,7 @@
 //! Nothing may rely on it, because a former leader may still be writing.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use actors::ports::Clock;
@@ -24,7 +24,7 @@ use super::base::Taker;
 use super::manifest::{File, sha256};
 use super::place::{Place, blocking};
 use super::ship::{Hold, Shipper};
-use cluster::config::BackupConfig;
+use cluster::config::{BackupConfig, CREATED};
 use cluster::exit_error::Coded;
 use cluster::router::Source;
 
@@ -39,6 +39,9 @@ const OPEN_PAUSE_MAX: Duration = Duration::from_secs(8);
 /// Longest pause before a backup that has failed is tried again.
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(120);
 
+/// For so long a tenant that could sleep waits for a place that fails.
+const FAILING_MS_MAX: u64 = 20_000;
+
 /// What this node knows of the backups, for the metrics. Only the leader learns anything new.
 #[derive(Debug, Clone)]
 pub(crate) struct BackupFigures {
@@ -46,6 +49,8 @@ pub(crate) struct BackupFigures {
     newest_ms: Arc<AtomicU64>,
     pub(super) shipped_ms: Arc<AtomicU64>,
     pub(super) gaps: Arc<AtomicU64>,
+    /// True while attempts fail.
+    fails: Arc<AtomicBool>,
 }
 
 /// What the backups and the log share while this node leads.
@@ -68,7 +73,7 @@ pub(super) enum Fetched {
 
 /// Works for ever, if there is a place.
 pub(crate) async fn run(tenants: Arc<[Source]>, figures: BackupFigures) {
-    let first = tenants[0].router.groups[0].clone();
+    let first = tenants[0].router.groups.first.clone();
     let until_leading = |is_wanted: bool| {
         let first = first.clone();
         async move {
@@ -90,7 +95,7 @@ async fn lead(tenants: &Arc<[Source]>, figures: &BackupFigures) {
     let _hold = (figures.config.log_every_ms > 0).then(|| Hold::new(tenants.clone()));
     let (mut pause, mut said) = (RETRY_PAUSE_FIRST, None);
     loop {
-        report(&mut said, Box::pin(work(tenants, figures)).await.err());
+        figures.report(&mut said, Box::pin(work(tenants, figures)).await.err());
         sleep(pause).await;
         pause = OPEN_PAUSE_MAX.min(pause * 2);
     }
@@ -103,7 +108,11 @@ async fn work(all: &[Source], figures: &BackupFigures) -> Result<(), Coded> {
     // A restored cluster, or an exercise, never touches the backups that it came from.
     let founding = server.links.members.roster().founding.unwrap_or_default().as_u128() as u32;
     let folder = format!("{GENERATION}{}-{founding:08x}", server.config.cluster.generation);
-    let place = Place::of(&config.place, config)?.within(&folder).pinned().await?;
+    let mut place = Place::of(&config.place, config)?.within(&folder);
+    if let Some(tenant) = &server.config.created {
+        place = place.within(CREATED).within(&tenant.folder());
+    }
+    let place = place.pinned().await?;
     let shift = Shift {
         tenants: tenants.clone(),
         archive: Archive::new(place, config.key()?.as_deref()),
@@ -161,7 +170,7 @@ impl Shift {
                 Ok(true) => (pause, said) = (RETRY_PAUSE_FIRST, None),
                 Ok(false) => return,
                 Err(error) => {
-                    report(&mut said, Some(error));
+                    self.figures.report(&mut said, Some(error));
                     sleep(pause).await;
                     pause = RETRY_PAUSE_MAX.min(pause * 2);
                 }
@@ -190,14 +199,6 @@ impl Shift {
     pub(super) fn check_tenants(&self) -> Result<(), Coded> {
         self.tenants[0].router.config.check_no_tenant_is_left_out().map_err(failed)
     }
-}
-
-/// Logs an error, unless it is the same as the one before.
-pub(super) fn report(said: &mut Option<Coded>, error: Option<Coded>) {
-    if let Some(Coded { code, message, .. }) = error.as_ref().filter(|_| error != *said) {
-        tracing::warn!(event = "backup_failed", code, why = message, "it is tried again");
-    }
-    *said = error;
 }
 
 pub(super) fn failed(why: impl ToString) -> Coded {
@@ -236,8 +237,30 @@ pub(super) fn listed(source: &Source, upload: &Upload, name: String) -> File {
 
 impl BackupFigures {
     pub(crate) fn new(config: BackupConfig) -> Self {
-        let (newest_ms, shipped_ms, gaps) = Default::default();
-        Self { config, newest_ms, shipped_ms, gaps }
+        let (newest_ms, shipped_ms, gaps, fails) = Default::default();
+        Self { config, newest_ms, shipped_ms, gaps, fails }
+    }
+
+    /// Logs an error, unless it is the same as the one before.
+    pub(super) fn report(&self, said: &mut Option<Coded>, error: Option<Coded>) {
+        if let Some(Coded { code, message, .. }) = error.as_ref().filter(|_| error != *said) {
+            tracing::warn!(event = "backup_failed", code, why = message, "it is tried again");
+        }
+        self.fails.store(error.is_some(), Ordering::Relaxed);
+        *said = error;
+    }
+
+    /// True if the leader still has to take a backup, or to ship what was committed up to a time. A place
+    /// that keeps failing must not keep all tenants awake, so that counts only for a while.
+    pub(crate) fn owes(&self, since_ms: u64, now_ms: u64) -> bool {
+        let [newest, shipped] =
+            [&self.newest_ms, &self.shipped_ms].map(|it| it.load(Ordering::Relaxed));
+        let is_due =
+            now_ms.abs_diff(newest) / 1_000 >= self.config.every_seconds && newest < since_ms;
+        let has_given_up = self.fails.load(Ordering::Relaxed) && now_ms > since_ms + FAILING_MS_MAX;
+        !self.config.place.is_empty()
+            && !has_given_up
+            && (is_due || self.config.log_every_ms > 0 && shipped < since_ms)
     }
 }
 

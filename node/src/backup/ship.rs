@@ -1,13 +1,14 @@
 //! Ships the committed entries of all partitions into an archive, from one cut to the next.
 //!
-//! Every node has the same committed entries, so the segments of two nodes may overlap and still fit
-//! together. If this node lacks the entries behind the last segment, it begins a new chain, and that
+//! Every replica has the same committed entries, so the segments of two nodes may overlap and still fit
+//! together. If no replica has the entries behind the last segment, it begins a new chain, and that
 //! calls for a new backup. It must never go on in a chain after a gap.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use actors::request::Failure;
 use engine::{Partition, Upload};
 use futures::{StreamExt, TryStreamExt, stream};
 use tokio::time::{Instant, sleep_until};
@@ -15,7 +16,7 @@ use tokio::time::{Instant, sleep_until};
 use super::archive::{Base, LOG, Label, Position, Segment, Slice, id_after, sum};
 use super::manifest::File;
 use super::place::TRANSFERS_MAX;
-use super::schedule::{Fetched, Shift, failed, fetch, listed, refused, report};
+use super::schedule::{Fetched, Shift, fetch, listed, refused};
 use cluster::exit_error::Coded;
 use cluster::router::{LogCut, Source, cut_of_logs};
 
@@ -48,16 +49,25 @@ enum Hitch {
 /// A segment, its entries, and the uploads that they complete, each with its tenant.
 type Gathered<'a> = (Segment, Vec<u8>, Vec<(&'a Source, Upload)>);
 
+impl From<Failure> for Hitch {
+    fn from(failure: Failure) -> Self {
+        match failure {
+            Failure::Invalid { message } => Self::Gap(message),
+            other => Self::Failed(refused(other)),
+        }
+    }
+}
+
 impl Hold {
     pub(super) fn new(tenants: Arc<[Source]>) -> Self {
-        tenants.iter().for_each(|it| it.store.keep_log_after(|_| Some(0)));
+        tenants.iter().for_each(|it| it.router.accounts.set_shipped(Some(Vec::new())));
         Self(tenants)
     }
 }
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        self.0.iter().for_each(|it| it.store.keep_log_after(|_| None));
+        self.0.iter().for_each(|it| it.router.accounts.set_shipped(None));
     }
 }
 
@@ -97,7 +107,8 @@ impl<'a> Shipper<'a> {
                 rest = REST_MAX.min(cut.paused * REST_PER_PAUSE);
                 Box::pin(self.reach(&cut)).await
             };
-            report(&mut said, shipped.await.err());
+            let error = shipped.await.err();
+            self.shift.figures.report(&mut said, error);
             sleep_until(since + every.max(rest)).await;
         }
     }
@@ -126,7 +137,7 @@ impl<'a> Shipper<'a> {
         for (source, indexes) in self.shift.tenants.iter().zip(&cut.indexes) {
             let mut points = Vec::new();
             for (partition, index) in (0..).map(Partition).zip(indexes) {
-                points.push(source.store.log_point(partition, *index).await.map_err(failed)?);
+                points.push(source.router.log_point(partition, *index).await.map_err(refused)?);
             }
             position.insert(name(source).clone(), points);
         }
@@ -139,7 +150,7 @@ impl<'a> Shipper<'a> {
     fn go_on(&mut self, chain: String, position: Position) {
         for source in self.shift.tenants.iter() {
             let points = &position[name(source)];
-            source.store.keep_log_after(|it| Some(points[usize::from(it.0)].index));
+            source.router.accounts.set_shipped(Some(points.iter().map(|it| it.index).collect()));
         }
         self.shift.chain.send_replace(Some(chain.clone()));
         (self.end, self.is_checked) = (Some((chain, position)), true);
@@ -149,12 +160,21 @@ impl<'a> Shipper<'a> {
     async fn ship(&mut self, cut: &LogCut) -> Result<(), Hitch> {
         let (shift, goal) = (self.shift, cut.indexes.iter().flatten().sum());
         if let Some((chain, position)) = self.end.clone().filter(|_| !self.is_checked) {
-            check(&shift.tenants, &position, cut).await.map_err(Hitch::Gap)?;
+            check(&shift.tenants, &position, cut).await?;
             self.go_on(chain, position);
+        }
+        let counts =
+            |all: &Position| Vec::from_iter(shift.tenants.iter().map(|it| all[name(it)].len()));
+        if self
+            .end
+            .as_ref()
+            .is_some_and(|it| !counts(&it.1).into_iter().eq(cut.indexes.iter().map(Vec::len)))
+        {
+            return Err(Hitch::Gap("partitions were added".into()));
         }
         while let Some((chain, from)) = self.end.clone().filter(|it| sum(&it.1) < goal) {
             let gathered = gather(&shift.tenants, from, cut).await;
-            let (mut segment, entries, uploads) = gathered.map_err(Hitch::Gap)?;
+            let (mut segment, entries, uploads) = gathered?;
             let label = Label { chain, goal, sum: sum(&segment.to), at_ms: cut.at.0 };
             let copies = Vec::from_iter(
                 uploads.into_iter().map(|(of, upload)| copy(shift, of, upload, label.prefix())),
@@ -171,8 +191,8 @@ impl<'a> Shipper<'a> {
 }
 
 /// Checks that this node's logs go on from a position. After `--accept-loss` they may have other entries there.
-async fn check(tenants: &[Source], position: &Position, cut: &LogCut) -> Result<(), String> {
-    let changed = || "the tenants have changed".to_owned();
+async fn check(tenants: &[Source], position: &Position, cut: &LogCut) -> Result<(), Hitch> {
+    let changed = || Hitch::Gap("the tenants or their partitions have changed".to_owned());
     if tenants.len() != position.len() {
         return Err(changed());
     }
@@ -180,9 +200,12 @@ async fn check(tenants: &[Source], position: &Position, cut: &LogCut) -> Result<
         let points = position.get(name(source)).filter(|it| it.len() == indexes.len());
         for (at, point) in points.ok_or_else(changed)?.iter().enumerate() {
             let partition = Partition(at as u16);
-            let own = source.store.log_point(partition, point.index).await;
-            if own.map_err(|it| it.to_string())? != *point || point.index > indexes[at] {
-                return Err(format!("partition {partition} no longer has what was shipped"));
+            if point.index > indexes[at]
+                || source.router.log_point(partition, point.index).await? != *point
+            {
+                return Err(Hitch::Gap(format!(
+                    "partition {partition} no longer has what was shipped"
+                )));
             }
         }
     }
@@ -194,20 +217,19 @@ async fn gather<'a>(
     tenants: &'a [Source],
     mut to: Position,
     cut: &LogCut,
-) -> Result<Gathered<'a>, String> {
+) -> Result<Gathered<'a>, Hitch> {
     let (mut slices, mut entries, mut uploads, mut level) = (Vec::new(), Vec::new(), Vec::new(), 0);
     for (source, indexes) in tenants.iter().zip(&cut.indexes) {
-        level = source.store.level().map_err(|it| it.to_string())?.max(level);
+        level = source.store.level().map_err(|it| Hitch::Gap(it.to_string()))?.max(level);
         let points = to.get_mut(name(source)).expect("the tenants were checked");
         for (partition, point) in (0..).zip(points) {
             let last = indexes[usize::from(partition)];
             while point.index < last && entries.len() < SEGMENT_BYTES_MAX {
-                let read = source.store.stretch(Partition(partition), point.index, last).await;
-                let stretch = read.map_err(|it| it.to_string())?;
-                if partition == 0 && source.outside.bucket.is_some() {
-                    uploads.extend(stretch.uploads().into_iter().map(|it| (source, it)));
-                }
-                let bytes = stretch.write_to(&mut entries).map_err(|it| it.to_string())?;
+                let stretch =
+                    source.router.entries(Partition(partition), point.index, last).await?;
+                uploads.extend(stretch.uploads.into_iter().map(|it| (source, it)));
+                entries.extend_from_slice(&stretch.written);
+                let bytes = stretch.written.len();
                 slices.push(Slice {
                     tenant: name(source).clone(),
                     partition,

@@ -16,9 +16,10 @@ use super::create::{begin, list};
 use super::manifest::{BEGUN, Manifest, Stopped, Tenant, sha256};
 use super::place::Place;
 use crate::data_folder::{RESTORING, open_store};
-use cluster::config::Config;
+use cluster::config::{CREATED, Config};
 use cluster::exit_error::Coded;
-use cluster::members::Members;
+use cluster::members::{Layout, Members};
+use cluster::router::CreatedTenants;
 
 /// Stores the files of a backup.
 pub(super) async fn take(
@@ -28,6 +29,22 @@ pub(super) async fn take(
 ) -> Result<Manifest, Coded> {
     config.check_no_tenant_is_left_out().map_err(|why| Coded::config("CONFIG_TENANT", why))?;
     let members = Members::open(config, fatal.clone())?;
+    let (mut manifest, created) = take_one(place, config, &members, &fatal).await?;
+    for tenant in created.by_name.values() {
+        let own = place.within(CREATED).within(&tenant.folder());
+        take_one(&own, &config.of_created(tenant), &members, &fatal).await?.0.finish(&own).await?;
+        manifest.created.push(tenant.folder());
+    }
+    Ok(manifest)
+}
+
+/// Stores the files of a server or of a created tenant. It also returns the created tenants that these name.
+async fn take_one(
+    place: &Place,
+    config: &Config,
+    members: &Members,
+    fatal: &FatalHook,
+) -> Result<(Manifest, CreatedTenants), Coded> {
     let mut manifest = begin(v1::BackupHead {
         cluster_id: config.cluster.id.clone(),
         generation: config.cluster.generation,
@@ -44,23 +61,51 @@ pub(super) async fn take(
         }
         let store = open_store(tenant, fatal.clone())?;
         let mut indexes = Vec::new();
-        for partition in (0..store.partitions()).map(Partition) {
+        for partition in (0..).map(Partition) {
+            // Partition 0 comes first, and then says how many there are.
+            if partition.0 > 0 && partition.0 >= partitions(&store, tenant)? {
+                break;
+            }
             let applied = apply_committed(&store, partition, config.node.id).await;
             let (index, left_out) = applied.map_err(|it| unreadable(tenant, it))?;
             indexes.push(index);
             entries_left_out += left_out;
         }
         manifest.level = manifest.level.max(store.level().map_err(|it| unreadable(tenant, it))?);
-        manifest.tenants.push(Tenant { name: tenant.source.tenant.clone(), indexes });
+        manifest.tenants.push(Tenant::of(tenant, indexes));
         stores.push((tenant, store));
     }
     manifest.stopped = Some(Stopped { node: config.node.id, entries_left_out });
     place.write(BEGUN, format!("{}\n", manifest.id).into()).await?;
+    let created = CreatedTenants::read(&stores[0].1.reader(Partition(0)), 0)
+        .map_err(|it| unreadable(config, it))?;
     for (tenant, store) in stores {
-        copy(&store, tenant, &members, place, &mut manifest).await?;
+        copy(&store, tenant, members, place, &mut manifest).await?;
         store.close().map_err(|it| unreadable(tenant, it))?;
     }
-    Ok(manifest)
+    Ok((manifest, created.unwrap_or_default()))
+}
+
+/// The number of partitions that take instances. Fails if this node holds only some of them.
+fn partitions(store: &Store, config: &Config) -> Result<u16, Coded> {
+    let stored = store
+        .reader(Partition(0))
+        .document(Layout::NAME, 0)
+        .map_err(|it| unreadable(config, it))?;
+    let Some(layout) = stored.and_then(|it| Layout::read(&it.1, config.cluster.generation)) else {
+        return Ok(config.cluster.partitions);
+    };
+    let lacks =
+        |it: &Partition| it.0 >= store.partitions() || !layout.of(*it).is_steady(config.node.id);
+    match (0..layout.partitions()).map(Partition).find(lacks) {
+        Some(it) => Err(unreadable(
+            config,
+            format!(
+                "partition {it} lives on other nodes, so only the running cluster has everything"
+            ),
+        )),
+        None => Ok(layout.partitions()),
+    }
 }
 
 /// Returns the applied index, and the number of entries behind it.
@@ -108,7 +153,7 @@ async fn copy(
         object,
         content,
     };
-    for partition in 0..store.partitions() {
+    for partition in 0..partitions(store, config)? {
         for content in rows.pieces(Partition(partition)) {
             let content = content.map_err(|it| unreadable(config, it))?;
             let (name, content) = list(manifest, piece(partition.into(), None, content));

@@ -81,7 +81,7 @@ impl Vitals {
             (
                 "node_damaged",
                 "1 if a file of any tenant does not match its checksums",
-                Some(own.soundness.is_damaged.into()),
+                Some(own.more.is_damaged.into()),
             ),
             (
                 "node_healing",
@@ -127,7 +127,7 @@ impl Collector for Vitals {
         ConstGauge::new(1_u64).encode(family.encode_family(&about)?)?;
         for (name, help, value) in PARTITIONS {
             let mut family = encoder.encode_descriptor(name, help, None, Gauge)?;
-            for group in self.groups.iter() {
+            for group in &self.groups.steady_replicas() {
                 let labels = [("partition", group.partition.0)];
                 ConstGauge::new(value(self, group)).encode(family.encode_family(&labels)?)?;
             }

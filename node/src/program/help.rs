@@ -24,7 +24,17 @@ const GROUPS: [(&str, &[&str]); 8] = [
     ),
     (
         "operators",
-        &["standalone", "server", "config", "cluster", "backup", "storage", "export", "import"],
+        &[
+            "standalone",
+            "server",
+            "config",
+            "cluster",
+            "tenant",
+            "backup",
+            "storage",
+            "export",
+            "import",
+        ],
     ),
     ("auditors", &["record", "verify"]),
     ("everybody", &["sign-in", "sign-out", "whoami", "reference", "completions"]),

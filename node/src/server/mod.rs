@@ -8,6 +8,7 @@ mod admin;
 mod port;
 mod timed_body;
 mod tenant;
+mod created;
 mod listeners;
 mod ready;
 mod duplicate_id;
@@ -24,9 +25,10 @@ use access::{Port, Tls};
 use actors::request::{Answer, Ask, Failure};
 use engine::Partition;
 use futures::FutureExt;
-use futures::future::join_all;
+
 use tokio_util::sync::CancellationToken;
 
+use self::created::Created;
 use self::port::Listening;
 use self::tenant::{Greeting, Running, Tasks};
 use crate::data_folder::RESTORING;
@@ -37,16 +39,13 @@ use cluster::healing::{HealingAttempts, heal};
 use cluster::members::Members;
 use cluster::peer::{self};
 
-use cluster::router::{Router, follow_roster};
+use cluster::router::Router;
 
 /// Pause between two looks at the files of `[tls]`.
 const RELOAD_PAUSE: Duration = Duration::from_secs(1);
 
 /// Pause before a read that has failed is tried again.
 const ASK_AGAIN_PAUSE: Duration = Duration::from_millis(200);
-
-/// Longest wait for connections to other nodes to end.
-const PEERS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A node.
 pub struct Server;
@@ -56,6 +55,7 @@ pub struct ServerHandle {
     addresses: Addresses,
     /// That of the server itself comes first.
     tenants: Vec<Running>,
+    created: Arc<Created>,
     tasks: Tasks,
 }
 
@@ -74,6 +74,7 @@ impl Server {
         let (mut tasks, mut greeting) = (Tasks::default(), Vec::new());
         check_not_half_restored(&config.node.data)?;
         let members = Arc::new(Members::open(&config, fatal.clone())?);
+        let created = Created::new(tls.clone(), fatal.clone());
         let attempts = Arc::new(HealingAttempts::open(&config.node, members.clone()));
         let fatal = attempts.clone().restart_on_damage(fatal);
         let listen = |port, stop: &CancellationToken, answer| {
@@ -88,7 +89,8 @@ impl Server {
             }
             let services = greeting.iter().map(|it| it.peer_service.clone()).collect();
             tasks.peers.spawn(
-                listen(Port::Peer, &tasks.stop_peers, for_peers(services)).serve(listeners.peer),
+                listen(Port::Peer, &tasks.stop_peers, for_peers(services, &created))
+                    .serve(listeners.peer),
             );
             let health = listen(Port::Public, &tasks.stop_peers, admin::while_healing());
             healing::open_groups(&greeting, health, &listeners.admin, &fatal).await
@@ -112,18 +114,18 @@ impl Server {
             .collect();
         join_tenants(&tenants, greeters, &mut tasks);
         let door = Arc::new(door(&tenants)?);
-        tasks.peers.spawn(
-            listen(Port::Public, &tasks.stop_peers, admin::answer(door.clone(), &tenants))
-                .serve(listeners.admin),
-        );
-        let clients: port::Answer = Box::new(move |visitor, request| door.answer(visitor, request));
+        created.begin(&tenants[0], &door);
+        let admin = created.for_metrics(admin::answer(door.clone(), &tenants));
+        tasks.peers.spawn(listen(Port::Public, &tasks.stop_peers, admin).serve(listeners.admin));
+        let clients =
+            created.for_clients(Box::new(move |visitor, request| door.answer(visitor, request)));
         tasks
             .serving
             .spawn(listen(Port::Public, &tasks.stop_serving, clients).serve(listeners.client));
         if let Some(tls) = tls {
             tasks.serving.spawn(renew(tls, tasks.stop_serving.clone()));
         }
-        Ok(ServerHandle { addresses, tenants, tasks })
+        Ok(ServerHandle { addresses, tenants, created, tasks })
     }
 }
 
@@ -150,7 +152,7 @@ fn check_not_half_restored(data: &Path) -> Result<(), Coded> {
 fn join_tenants(tenants: &[Running], greeters: Vec<peer::Greeter>, tasks: &mut Tasks) {
     let server = &tenants[0].router;
     for tenant in &tenants[1..] {
-        tenant.router.accounts.placement.obey(&server.accounts.placement);
+        tenant.obey(server);
     }
     for tenant in tenants {
         let all = Vec::from_iter(tenants.iter().map(|it| it.readiness.clone()));
@@ -168,11 +170,17 @@ fn join_tenants(tenants: &[Running], greeters: Vec<peer::Greeter>, tasks: &mut T
     }
     let backups = crate::backup::run(sources, tenants[0].backups.clone());
     tasks.serving.spawn(tasks.stop_serving.clone().run_until_cancelled_owned(backups).map(drop));
-    let follow = follow_roster(tenants.iter().map(|it| it.router.clone()).collect());
-    tasks.serving.spawn(tasks.stop_serving.clone().run_until_cancelled_owned(follow).map(drop));
 }
 
-fn for_peers(services: Arc<[peer::PeerService]>) -> port::Answer {
+fn for_peers(services: Vec<peer::PeerService>, created: &Arc<Created>) -> port::Answer {
+    let created = Arc::downgrade(created);
+    let services: peer::FindTenant = Arc::new(move |hello| {
+        let own = services.iter().find(|it| it.guests.cluster == hello.cluster);
+        match Created::folder_in(&hello.cluster).filter(|_| own.is_none()) {
+            Some(folder) => created.upgrade()?.peers(folder, hello.is_quiet),
+            None => Some(own.unwrap_or(&services[0]).clone()),
+        }
+    });
     Box::new(move |visitor, request| {
         let names = visitor.certified.iter().flat_map(|it| it.hosts.clone()).collect();
         peer::answer(services.clone(), names, request).boxed()
@@ -258,23 +266,9 @@ impl ServerHandle {
 
     /// Stops the node: hands over leadership, lets requests finish, and brings everything to disk.
     pub async fn stop(self) {
-        let Self { tenants, mut tasks, .. } = self;
-        for tenant in &tenants {
-            tenant.readiness.stop();
-            tenant.router.draining.cancel();
-        }
-        tasks.stop_serving.cancel();
-        join_all(tenants.iter().map(Running::hand_over)).await;
-        while tasks.serving.join_next().await.is_some() {}
-        tasks.stop_leading.cancel();
-        while tasks.leading.join_next().await.is_some() {}
-        join_all(tenants.iter().map(Running::stop_groups)).await;
-        tasks.stop_peers.cancel();
-        let peers_end = async { while tasks.peers.join_next().await.is_some() {} };
-        if tokio::time::timeout(PEERS_TIMEOUT, peers_end).await.is_err() {
-            tracing::warn!(event = "peers_cut", "connections to other nodes did not end in time");
-        }
-        tasks.peers.shutdown().await;
-        join_all(tenants.into_iter().map(Running::close)).await;
+        let Self { tenants, tasks, created, .. } = self;
+        created.stop().await;
+        drop(created);
+        tenant::stop(tenants, tasks, true).await;
     }
 }

@@ -1,10 +1,12 @@
 //! Whether the node is ready. Then every group has a leader and has applied its log again, there
 //! is space on the disk, no file is damaged, and no tenant is missing.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
+use engine::Partition;
 use openraft::async_runtime::WatchReceiver;
 use raft_store::{Damage, Harm, Part};
 use serde::Serialize;
@@ -27,7 +29,10 @@ pub(super) struct Readiness {
     tenant: String,
     groups: Arc<Groups>,
     links: Arc<Links>,
-    recovered: Vec<AtomicBool>,
+    /// The partitions whose replicas have not applied their logs again since the start.
+    recovering: Mutex<BTreeSet<Partition>>,
+    /// Says whether a created tenant has yet to copy its data to this node. Only the server itself has it.
+    pub(super) lacks_created: OnceLock<Box<dyn Fn() -> bool + Send + Sync>>,
     disk: Arc<Disk>,
     voter: Arc<Voter>,
     damage: Arc<Damage>,
@@ -51,7 +56,10 @@ impl Readiness {
             tenant: router.config.source.tenant.clone(),
             groups: router.groups.clone(),
             links: router.links.clone(),
-            recovered: router.groups.iter().map(|_| AtomicBool::new(false)).collect(),
+            recovering: Mutex::new(
+                router.groups.replicas().iter().map(|it| it.partition).collect(),
+            ),
+            lacks_created: OnceLock::new(),
             disk: router.disk.clone(),
             voter,
             damage,
@@ -66,13 +74,8 @@ impl Readiness {
         level: impl Future<Output = ()>,
         stop: CancellationToken,
     ) {
-        let all = futures::future::join_all(self.groups.iter().zip(&self.recovered).map(
-            |(group, recovered)| async {
-                if recover(group).await {
-                    recovered.store(true, Ordering::Release);
-                }
-            },
-        ));
+        let partitions = self.recovering().clone();
+        let all = futures::future::join_all(partitions.into_iter().map(|it| self.recover(it)));
         let first_time = async {
             all.await;
             while !self.groups_missing().is_empty() {
@@ -89,6 +92,32 @@ impl Readiness {
         }
     }
 
+    /// A replica that comes or goes serves no request, so nothing waits for it.
+    async fn recover(&self, partition: Partition) {
+        let has_moved = async {
+            while self.groups.steady(partition).is_some()
+                && partition.0 < self.groups.layout().partitions()
+            {
+                tokio::time::sleep(LOOK_AGAIN / 10).await;
+            }
+        };
+        if let Some(group) = self.groups.replica(partition) {
+            tokio::select! {
+                true = recover(&group) => {}
+                () = has_moved => {}
+            }
+        }
+        self.recovering().remove(&partition);
+    }
+
+    fn recovering(&self) -> MutexGuard<'_, BTreeSet<Partition>> {
+        self.recovering.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn votes(&self) -> bool {
+        self.voter.votes()
+    }
+
     /// True while requests are accepted.
     pub(super) fn serves(&self) -> watch::Receiver<bool> {
         self.serves.subscribe()
@@ -98,7 +127,11 @@ impl Readiness {
     fn is_founded(&self) -> bool {
         self.voter.votes()
             || self.links.members.others_have(&self.tenant)
-            || self.groups.iter().any(|it| it.leader().is_some() || it.applied_index() > 0)
+            || self
+                .groups
+                .replicas()
+                .iter()
+                .any(|it| it.leader().is_some() || it.applied_index() > 0)
     }
 
     /// Marks the node as not ready, because it stops.
@@ -153,11 +186,11 @@ impl Readiness {
         if reached * 2 <= nodes {
             missing.push(format!("only {reached} of {nodes} nodes can be reached"));
         }
-        for (group, recovered) in self.groups.iter().zip(&self.recovered) {
-            if group.leader_at_work().is_none() {
-                missing.push(format!("partition {} has no leader", group.partition));
-            } else if !recovered.load(Ordering::Acquire) {
-                missing.push(format!("partition {} has not caught up yet", group.partition));
+        for partition in self.groups.partitions() {
+            if self.groups.leader_at_work(partition).is_none() {
+                missing.push(format!("partition {partition} has no leader"));
+            } else if self.recovering().contains(&partition) {
+                missing.push(format!("partition {partition} has not caught up yet"));
             }
         }
         missing
@@ -168,7 +201,8 @@ impl Readiness {
 pub(super) fn report(tenants: &[Arc<Readiness>]) -> Report {
     let mut report = tenants[0].report();
     // A new tenant waits for the other nodes, and their restarts wait for this one.
-    if tenants[1..].iter().any(|it| it.is_founded() && !it.report().ready) {
+    let lacks_created = tenants[0].lacks_created.get().is_some_and(|lacks| lacks());
+    if lacks_created || tenants[1..].iter().any(|it| it.is_founded() && !it.report().ready) {
         report.ready = false;
         report.missing.push("a tenant is not ready".to_owned());
     }

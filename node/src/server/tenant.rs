@@ -1,11 +1,13 @@
 //! One tenant on this node. It has its own store, groups, links, endpoints and metrics, and shares only the ports.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
 use access::Tls;
 use bytes::Bytes;
 use futures::FutureExt;
+use futures::future::join_all;
 use prometheus_client::registry::Registry;
 use raft_store::{FIRST_LEVEL, FatalHook, NodeId, Store};
 use tokio::sync::watch;
@@ -27,19 +29,22 @@ use cluster::healing::{Healing, HealingAttempts};
 use cluster::members::Members;
 use cluster::outside::NodeOutside;
 use cluster::peer::{Greeter, Guests, Hello, Kind, Links, PROTOCOL, PeerService, Serve};
-use cluster::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
+use cluster::raft::{self, Founding, Group, Groups, Memory, Voter};
 
 use crate::actor_ports;
 use api::orders;
 use cluster::codec;
 use cluster::level;
 use cluster::retention;
-use cluster::router::{Router, Source, sameness};
+use cluster::router::{Router, Source, follow_roster, sameness};
 
 /// Longest wait until all parts of a stopped node have released its data folder.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The tasks of all tenants, in the three stages in which they end.
+/// Longest wait for connections to other nodes to end.
+const PEERS_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The tasks of some tenants, in the three stages in which they end.
 #[derive(Default)]
 pub(super) struct Tasks {
     /// Everything that serves clients.
@@ -65,6 +70,8 @@ pub(super) struct Greeting {
     fatal: FatalHook,
     pub(super) peer_service: PeerService,
     pub(super) healing: Arc<Healing>,
+    /// True while a created tenant may sleep, as far as this node goes.
+    pub(super) is_quiet: Arc<AtomicBool>,
     /// Why no group can run on the store, if it serves only to heal.
     unusable: Option<Coded>,
 }
@@ -74,7 +81,7 @@ pub(super) struct Running {
     pub(super) router: Arc<Router>,
     pub(super) readiness: Arc<Readiness>,
     pub(super) api: Api,
-    local: Arc<Local>,
+    pub(super) local: Arc<Local>,
     pub(super) registry: Arc<Registry>,
     /// Only those of the server itself are shown.
     pub(super) backups: BackupFigures,
@@ -111,10 +118,11 @@ impl Greeting {
         if config.accepts_loss {
             accept_loss(&voter)?;
         }
-        let boot = Uuid::new_v4();
+        let (boot, is_quiet) = (Uuid::new_v4(), Arc::<AtomicBool>::default());
         let links = Arc::new(Links::new(members.clone()));
         let memory = Arc::new(Memory::new(&config, store.clone(), voter.clone()));
-        let greeter = greeter(&config, tls, boot, &memory, &store, members.clone())?;
+        let greeter =
+            greeter(&config, tls, (boot, is_quiet.clone()), &memory, &store, members.clone())?;
         let (serving_peers, stop) = (ServePeers::default(), tasks.stop_peers.clone());
         tasks.peers.spawn(links.clone().run(greeter.clone(), stop.clone()));
         let (name, partitions) = (config.cluster.name(), config.cluster.partitions);
@@ -135,6 +143,7 @@ impl Greeting {
             fatal,
             peer_service,
             healing,
+            is_quiet,
             unusable,
         })
     }
@@ -148,7 +157,7 @@ impl Greeting {
         }
         self.store.finish_healing().await.map_err(unwritable)?;
         self.memory.restore_votes().await.map_err(unwritable)?;
-        open_groups(&self.config, &self.store, &self.links).await
+        Groups::open(&self.config, &self.store, &self.links).await
     }
 
     pub(super) fn run(self, groups: Arc<Groups>, tasks: &mut Tasks) -> Running {
@@ -158,12 +167,6 @@ impl Greeting {
         let healing = self.healing;
         memory.groups_opened(groups.clone());
         healing.groups_opened(groups.clone());
-        for group in groups.iter() {
-            let ends = group.clone().end_node_if_stopped(fatal.clone());
-            tasks
-                .serving
-                .spawn(tasks.stop_serving.clone().run_until_cancelled_owned(ends).map(drop));
-        }
         let disk = Arc::new(Disk::new(config.node.data.clone(), config.limits.disk_free_bytes_min));
         let router = Arc::new(Router::new(
             config.clone(),
@@ -172,6 +175,7 @@ impl Greeting {
             disk,
             memory.clone(),
         ));
+        router.accounts.is_quiet.get_or_init(|| self.is_quiet);
         let readiness = Arc::new(Readiness::new(&router, voter.clone(), store.damage().clone()));
         let (metrics, clock) = (Arc::new(Metrics::new()), router.accounts.clock.clone());
         let mut registry =
@@ -207,7 +211,7 @@ impl Greeting {
             store,
             healing,
         };
-        running.lead(tasks, &metrics);
+        running.lead(tasks, &metrics, &founding, fatal);
         serving_peers.begin(Serving { router, founding: founding.clone() });
         let vacancies = raft::fill_vacancies(founding.clone(), guests);
         tasks
@@ -233,7 +237,7 @@ fn accept_loss(voter: &Voter) -> Result<(), Coded> {
 fn greeter(
     config: &Config,
     tls: Option<Arc<Tls>>,
-    boot: Uuid,
+    (boot, is_quiet): (Uuid, Arc<AtomicBool>),
     memory: &Arc<Memory>,
     store: &Arc<Store>,
     members: Arc<Members>,
@@ -250,6 +254,7 @@ fn greeter(
         level: FIRST_LEVEL,
         partitions: config.cluster.partitions.into(),
         tenants: Vec::new(),
+        is_quiet: false,
     };
     let folder = |it: &Config| (it.source.tenant.clone(), it.node.data.clone());
     let folders = Vec::from_iter(config.tenants.iter().map(folder));
@@ -259,12 +264,14 @@ fn greeter(
     Ok(Greeter {
         tls,
         members: members.clone(),
+        may_sleep: config.created.is_some(),
         greet: Arc::new(move |node| {
             let roster = codec::encode(&*members.roster());
             let level = own.level().unwrap_or(hello.level);
             let founded = folders.iter().filter(|(_, data)| Voter::is_in(data));
             let tenants = founded.map(|(name, _)| name.clone()).collect();
-            Hello { remembered: of.of(node), roster, level, tenants, ..hello.clone() }
+            let is_quiet = is_quiet.load(Ordering::Acquire);
+            Hello { remembered: of.of(node), roster, level, tenants, is_quiet, ..hello.clone() }
         }),
         greeted: Arc::new(move |hello| {
             store.stop_if_too_old(hello.level);
@@ -280,7 +287,7 @@ impl Running {
     fn serve(&self, tasks: &mut JoinSet<()>, stop: &CancellationToken) {
         let router = &self.router;
         let (own, began_empty) =
-            (router.clone(), router.groups.iter().all(|it| it.applied_index() == 0));
+            (router.clone(), router.groups.replicas().iter().all(|it| it.applied_index() == 0));
         let level = async move { level::settle(&own, began_empty).await };
         tasks.spawn(self.readiness.clone().follow(level, stop.clone()));
         tasks.spawn(router.disk.clone().watch(stop.clone()));
@@ -291,11 +298,8 @@ impl Running {
             router.config.raft.clone(),
             stop.clone(),
         ));
-        for group in router.groups.iter() {
-            tasks.spawn(retention::run(router.clone(), group.clone(), stop.clone()));
-        }
         tasks.spawn(self.outside.clone().reload(stop.clone()));
-        let first = router.groups[0].clone();
+        let first = router.groups.first.clone();
         let leads = move || first.actors().is_some();
         let ldap = ldap::follow(
             self.api.clone(),
@@ -309,6 +313,8 @@ impl Running {
             agreement::run(self.api.clone(), router.clone()).boxed(),
             sameness::run(router.clone()).boxed(),
             level::run(router.clone()).boxed(),
+            follow_roster(router.clone()).boxed(),
+            router.clone().lay_out().boxed(),
             raft::check_files(self.store.clone()).boxed(),
             ldap.boxed(),
             apps::follow(self.local.clone()).boxed(),
@@ -321,32 +327,63 @@ impl Running {
         }
     }
 
-    /// Starts the tasks that follow the leadership of all groups and balance it.
-    fn lead(&self, tasks: &mut Tasks, metrics: &Arc<Metrics>) {
-        let Router { config, groups, reads, .. } = &*self.router;
+    /// Starts the tasks that attend each replica, and balance the leaderships.
+    fn lead(
+        &self,
+        tasks: &mut Tasks,
+        metrics: &Arc<Metrics>,
+        founding: &Arc<Founding>,
+        fatal: FatalHook,
+    ) {
+        let Router { config, reads, .. } = &*self.router;
         self.outside.reads.get_or_init(|| Arc::downgrade(reads));
-        for group in groups.iter() {
-            let (router, metrics, config) = (self.router.clone(), metrics.clone(), config.clone());
-            let node = config.node.id;
-            let (outside, apps) = (self.outside.clone(), self.local.apps.clone());
-            let spawn = Arc::new(move |group: &Arc<Group>| {
-                let (outside, apps) = (outside.clone(), apps.clone());
-                actor_ports::spawn_actors(group, &router, &metrics, &config, outside, apps)
-            });
-            let stop = tasks.stop_leading.clone();
-            let group = group.clone();
-            let clock = self.router.accounts.clock.clone();
-            tasks.leading.spawn(async move {
-                // A node that can lead can also learn the time, because both need a majority.
-                if stop.run_until_cancelled(clock.set()).await.is_some() {
-                    raft::follow(node, group, spawn, stop).await;
-                }
-            });
-        }
+        let (router, metrics) = (self.router.clone(), metrics.clone());
+        let (outside, apps) = (self.outside.clone(), self.local.apps.clone());
+        let spawn = Arc::new(move |group: &Arc<Group>| {
+            actor_ports::spawn_actors(
+                group,
+                &router,
+                &metrics,
+                &router.config,
+                outside.clone(),
+                apps.clone(),
+            )
+        });
+        let (router, ends) = (self.router.clone(), fatal.clone());
+        let attend: raft::Attend = Box::new(move |group, stop| {
+            let (router, spawn, fatal) = (router.clone(), spawn.clone(), ends.clone());
+            Box::pin(async move {
+                let follows = async {
+                    // A node that can lead can also learn the time, because both need a majority.
+                    if stop.run_until_cancelled(router.accounts.clock.set()).await.is_some() {
+                        raft::follow(router.config.node.id, group.clone(), spawn, stop.clone())
+                            .await;
+                    }
+                };
+                let removes = Box::pin(retention::run(router.clone(), group.clone(), stop.clone()));
+                tokio::join!(
+                    follows,
+                    removes,
+                    stop.run_until_cancelled(group.clone().end_node_if_stopped(fatal))
+                );
+            })
+        });
+        tasks.leading.spawn(raft::keep_replicas(
+            founding.clone(),
+            attend,
+            fatal,
+            tasks.stop_leading.clone(),
+        ));
         if config.raft.balance_ms > 0 {
             let (stop, balance) = (tasks.stop_serving.clone(), self.router.clone().balance());
             tasks.serving.spawn(stop.run_until_cancelled_owned(balance).map(drop));
         }
+    }
+
+    /// Makes the orders of the server's operator hold for this tenant too.
+    pub(super) fn obey(&self, server: &Arc<Router>) {
+        self.router.accounts.placement.obey(&server.accounts.placement);
+        self.router.server.get_or_init(|| Arc::downgrade(server));
     }
 
     /// What a backup needs of it.
@@ -355,30 +392,53 @@ impl Running {
         Source { router: router.clone(), store: store.clone(), outside: outside.clone() }
     }
 
-    pub(super) async fn hand_over(&self) {
+    async fn hand_over(&self) {
         let links = self.router.links.all().into_iter();
         let others: Vec<NodeId> =
             links.filter(|link| link.is_up()).map(|link| link.node()).collect();
         // A drained node leads only if no other one can.
         let undrained = Some(self.router.accounts.undrained()).filter(|it| *it != others);
         for others in undrained.into_iter().chain([others]) {
-            raft::hand_over(self.router.config.node.id, &self.router.groups, &others).await;
+            raft::hand_over(self.router.config.node.id, &self.router.groups.replicas(), &others)
+                .await;
         }
     }
 
-    pub(super) async fn stop_groups(&self) {
-        for group in self.router.groups.iter() {
-            // If the group has stopped already, that is fine.
-            let _ = group.raft.shutdown().await;
-            group.incoming.clear();
+    async fn stop_groups(&self) {
+        for group in self.router.groups.replicas() {
+            group.close().await;
         }
         // After this the peers know exactly what the folder has.
         self.router.accounts.exchange().await;
     }
 
-    pub(super) fn close(self) -> impl Future<Output = ()> {
+    fn close(self) -> impl Future<Output = ()> {
         close(self.store)
     }
+}
+
+/// Stops tenants and their tasks: lets requests finish, and brings everything to disk. Unless all nodes are
+/// about to do the same, it `hands_over` its leaderships first.
+pub(super) async fn stop(tenants: Vec<Running>, mut tasks: Tasks, hands_over: bool) {
+    for tenant in &tenants {
+        tenant.readiness.stop();
+        tenant.router.draining.cancel();
+    }
+    tasks.stop_serving.cancel();
+    join_all(tenants.iter().filter(|_| hands_over).map(Running::hand_over)).await;
+    while tasks.serving.join_next().await.is_some() {}
+
+    tasks.stop_leading.cancel();
+    while tasks.leading.join_next().await.is_some() {}
+    join_all(tenants.iter().map(Running::stop_groups)).await;
+
+    tasks.stop_peers.cancel();
+    let peers_end = async { while tasks.peers.join_next().await.is_some() {} };
+    if tokio::time::timeout(PEERS_TIMEOUT, peers_end).await.is_err() {
+        tracing::warn!(event = "peers_cut", "connections to other nodes did not end in time");
+    }
+    tasks.peers.shutdown().await;
+    join_all(tenants.into_iter().map(Running::close)).await;
 }
 
 /// Closes the store once nobody uses it any more.

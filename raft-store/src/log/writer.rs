@@ -225,7 +225,12 @@ impl Writer {
     }
 
     /// Cuts off the whole log, with all that is known about it but the vote.
-    fn add_drop(&mut self, group: &Group, floor: LogId, batch: &mut WriteBatch) -> Result<(), String> {
+    fn add_drop(
+        &mut self,
+        group: &Group,
+        floor: LogId,
+        batch: &mut WriteBatch,
+    ) -> Result<(), String> {
         let partition = group.partition;
         self.add_truncation(group, 0, 0, batch)?;
         batch.delete_range(keys::entry(partition, 0), keys::entry(partition, u64::MAX));

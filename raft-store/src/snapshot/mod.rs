@@ -139,7 +139,8 @@ impl Snapshots {
     /// being installed: `installing` names them.
     pub(crate) fn open(
         data: &Path,
-        partitions: &PartitionCount, installing: &[Option<String>],
+        partitions: &PartitionCount,
+        installing: &[Option<String>],
     ) -> Result<Self, OpenError> {
         let folder = data.join(FOLDER);
         fs::create_dir_all(&folder)?;

@@ -148,7 +148,12 @@ impl StateShared {
     }
 
     /// Removes all rows of a partition with this batch, and has their room freed. They took about `bytes`.
-    pub(crate) fn drop_rows(&self, partition: Partition, batch: WriteBatch, bytes: u64) -> io::Result<()> {
+    pub(crate) fn drop_rows(
+        &self,
+        partition: Partition,
+        batch: WriteBatch,
+        bytes: u64,
+    ) -> io::Result<()> {
         let group = self.group(partition);
         group.is_dropped.store(true, Ordering::Release);
         group.installs.fetch_add(2, Ordering::AcqRel);
@@ -226,7 +231,12 @@ pub(crate) struct State {
 impl State {
     /// Opens the state and starts the flusher.
     pub(crate) fn open(
-        data: &Path, partitions: &PartitionCount, options: &Options, fatal: &Arc<Fatal>, ) -> Result<Self, OpenError> { let db = DB::open(&db_options(options), data.join(FOLDER)).map_err(OpenError::state)?;
+        data: &Path,
+        partitions: &PartitionCount,
+        options: &Options,
+        fatal: &Arc<Fatal>,
+    ) -> Result<Self, OpenError> {
+        let db = DB::open(&db_options(options), data.join(FOLDER)).map_err(OpenError::state)?;
         let positions = (0..partitions.get()).map(|it| position(&db, Partition(it)));
         let positions = positions.collect::<Result<_, _>>();
         let positions = positions.map_err(|error| OpenError::StateDamaged(error.to_string()))?;
@@ -237,7 +247,8 @@ impl State {
     /// can be copied from it. Otherwise an empty one in `stand_in` takes its place.
     pub(crate) fn unusable(
         data: &Path,
-        stand_in: &Path, partitions: &PartitionCount,
+        stand_in: &Path,
+        partitions: &PartitionCount,
         options: &Options,
         fatal: &Arc<Fatal>,
     ) -> Result<Self, OpenError> {
@@ -255,12 +266,12 @@ impl State {
         fatal: &Arc<Fatal>,
     ) -> Result<Self, OpenError> {
         let group = |(applied, marks)| GroupState {
-                applied: Mutex::new(applied),
-                marks: Mutex::new(marks),
-                flushed: Mutex::new(applied),
-                installs: AtomicU64::default(),
-                open_lists: OpenLists::default(),
-                gaps: Gaps::default(),
+            applied: Mutex::new(applied),
+            marks: Mutex::new(marks),
+            flushed: Mutex::new(applied),
+            installs: AtomicU64::default(),
+            open_lists: OpenLists::default(),
+            gaps: Gaps::default(),
             is_dropped: AtomicBool::default(),
             machines: AtomicUsize::default(),
             instances: InstanceCache::shared(options.instance_cache_bytes_max),

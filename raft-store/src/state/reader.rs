@@ -29,8 +29,8 @@ use crate::tables::newest::ListPlace;
 use crate::tables::work_item::{self, ItemRow, ListedItem, TasksOf};
 use crate::tables::{
     PAGE_ROWS_MAX, Page, access, business_key, copy, counts, definition, directory, dispatch, done,
-    done_since, due, family, feed, finished, growth, history, imported, instance, job_offer, mail, mailbox,
-    meta, number, order, parcel, remarks, request, schedule, signal, signal_subscription,
+    done_since, due, family, feed, finished, growth, history, imported, instance, job_offer, mail,
+    mailbox, meta, number, order, parcel, remarks, request, schedule, signal, signal_subscription,
     unacknowledged, waiting,
 };
 use crate::types::{LogId, StoredMembership};

@@ -30,7 +30,11 @@ pub(crate) fn revision(db: &Rows<'_>, partition: Partition, name: &str) -> Resul
 }
 
 /// The revision and the content of a document.
-pub(crate) fn document(db: &Rows<'_>, partition: Partition, name: &str) -> Result<Option<(u64, String)>> {
+pub(crate) fn document(
+    db: &Rows<'_>,
+    partition: Partition,
+    name: &str,
+) -> Result<Option<(u64, String)>> {
     get(db, &RowKey::new(partition, table::DOCUMENT).text(name).next())
 }
 
@@ -39,7 +43,11 @@ pub(crate) fn counts(db: &Rows<'_>, partition: Partition) -> Result<Vec<u16>> {
     Ok(get(db, &RowKey::new(partition, table::PARTITION_COUNTS))?.unwrap_or_default())
 }
 
-pub(crate) fn apply(db: &mut Rows<'_>, partition: Partition, change: &GrowthChange) -> Result<Applied> {
+pub(crate) fn apply(
+    db: &mut Rows<'_>,
+    partition: Partition,
+    change: &GrowthChange,
+) -> Result<Applied> {
     match change {
         GrowthChange::Document { name, revision: next, json } => {
             let revision = revision(db, partition, name)?;
@@ -71,7 +79,12 @@ pub(crate) fn apply(db: &mut Rows<'_>, partition: Partition, change: &GrowthChan
 }
 
 /// Makes the pieces the directory, unless one is missing.
-fn put_in_place(db: &mut Rows<'_>, partition: Partition, of: &RowKey, count: u64) -> Result<Applied> {
+fn put_in_place(
+    db: &mut Rows<'_>,
+    partition: Partition,
+    of: &RowKey,
+    count: u64,
+) -> Result<Applied> {
     let pieces = (0..count).map(|number| db.get(of.clone().number(number)));
     let Some(pieces) = pieces.collect::<Result<Option<Vec<_>>>>()? else {
         return Ok(Applied::Stale { revision: 0 });
@@ -103,7 +116,8 @@ pub(crate) fn directory_pieces(db: &Rows<'_>, partition: Partition) -> Result<Ve
     let (revision, own) = (codec::decode(&revision)?, keys::group_prefix(partition).len());
     let (mut pieces, mut piece, mut bytes) = (Vec::new(), Piece::new(), 0);
     for table in DIRECTORY_TABLES {
-        let (prefix, mut options) = (RowKey::new(partition, table), rocksdb::ReadOptions::default());
+        let (prefix, mut options) =
+            (RowKey::new(partition, table), rocksdb::ReadOptions::default());
         options.set_iterate_range(prefix.bytes().to_vec()..keys::after_prefix(prefix.bytes()));
         for row in moment.iterator_opt(rocksdb::IteratorMode::Start, options) {
             let (key, value) = row.map_err(ReadError::from)?;

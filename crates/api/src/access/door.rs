@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use access::certificate::Certified;
 use access::{Rate, Right, secret};
-use axum::body::{Body, HttpBody};
+
 use axum::extract::Request;
 use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, ORIGIN};
 use axum::http::request::Parts;
@@ -120,6 +120,38 @@ impl Door {
         }
     }
 
+    /// The door of a created tenant. Its requests take turns with those of this one.
+    #[must_use]
+    pub fn beside(&self, keeper: Arc<Keeper>, around: &dyn Fn(Service) -> Service) -> Self {
+        Self { permits: self.permits.clone(), ..Self::new(vec![keeper], self.pages, around) }
+    }
+
+    /// The tenant that the credentials of a request name. Nothing is checked.
+    pub fn tenant_named_in(request: &Parts) -> Option<String> {
+        let of_token =
+            |token: &str| Some(token.trim().strip_prefix(MARK)?.split_once('.')?.0.to_owned());
+        let Some(header) = request.headers.get(AUTHORIZATION) else {
+            return of_token(browser::session(request)?);
+        };
+        let (scheme, shown) = header.to_str().ok()?.split_once(' ')?;
+        if !scheme.eq_ignore_ascii_case("basic") {
+            return of_token(shown);
+        }
+        let pair = decoded(shown);
+        let (user, password) = pair.split_once(':')?;
+        of_token(password).or_else(|| Some(user.split_once('/')?.0.to_owned()))
+    }
+
+    /// The answer to a request whose tenant did not wake in time.
+    pub fn not_awake(failure: actors::request::Failure, request: &Parts) -> Response {
+        refusal(failure.into(), request)
+    }
+
+    /// An answer that holds something until it is sent to its end.
+    pub fn holding(answer: Response, held: impl Send + Unpin + 'static) -> Response {
+        answer.map(|body| strangers::Seated::around(body, held))
+    }
+
     fn is_guarded(&self) -> bool {
         self.tenants[0].0.api.is_guarded
     }
@@ -158,7 +190,7 @@ impl Door {
         if webhook.is_none() && !is_open {
             return self.clone().let_in(visitor.clone(), request).boxed();
         }
-        let Some(_seat) = strangers::seat(visitor.address.ip()) else {
+        let Some(seat) = strangers::seat(visitor.address.ip()) else {
             let error =
                 too_often("requests without credentials from this address", Duration::from_secs(1));
             return std::future::ready(refusal(error, &request.into_parts().0)).boxed();
@@ -169,14 +201,7 @@ impl Door {
         Box::pin(async move {
             let answer = answer.await;
             visitor.may_stay.fetch_or(!is_open && answer.status().is_success(), Ordering::Relaxed);
-            // A refusal of gRPC must end with its headers.
-            answer.map(|body| {
-                if body.is_end_stream() {
-                    body
-                } else {
-                    Body::new(strangers::Seated { body, _seat })
-                }
-            })
+            answer.map(|body| strangers::Seated::around(body, seat))
         })
     }
 
@@ -334,7 +359,7 @@ impl Door {
                 "UNAUTHENTICATED",
                 format!(
                     "the name or the password is wrong{}",
-                    if self.tenants.len() > 1 {
+                    if self.tenants.len() > 1 || name.contains('/') {
                         "; a person of a tenant signs in as TENANT/USER"
                     } else {
                         ""

@@ -37,6 +37,11 @@ const SWEPT_MAX: usize = 16;
 /// What the tokens of this program begin with. Tenant, id and secret follow, each behind a dot.
 pub(super) const MARK: &str = "quorate.";
 
+/// A new root token of a created tenant. It names the tenant, so that one which sleeps can be found.
+pub(crate) fn root_token_of(tenant: &str) -> String {
+    format!("{MARK}{tenant}.root.{}", secret::random())
+}
+
 /// Waits until no node, and no open stream, trusts what it knew before.
 pub(crate) async fn settle() {
     tokio::time::sleep(LEASE.mul_f32(2.25)).await;

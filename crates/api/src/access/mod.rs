@@ -27,7 +27,7 @@ pub(super) use call::{Asked, Call, Rule, guarded};
 pub use door::{Door, Visitor};
 pub(super) use groups::Groupless;
 pub use keeper::Keeper;
-pub(super) use keeper::{Pass, PasswordKind, Proof, settle};
+pub(super) use keeper::{Pass, PasswordKind, Proof, root_token_of, settle};
 pub(super) use kept::Listener;
 pub(super) use process_draft::Part;
 pub use sites::refuse_other_site;

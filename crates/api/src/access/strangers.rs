@@ -36,12 +36,19 @@ pub(super) fn small(body: Body) -> Body {
 }
 
 /// An answer that keeps its seat until it is sent.
-pub(super) struct Seated {
-    pub(super) body: Body,
-    pub(super) _seat: SemaphorePermit<'static>,
+pub(super) struct Seated<S> {
+    body: Body,
+    _seat: S,
 }
 
-impl HttpBody for Seated {
+impl<S: Send + Unpin + 'static> Seated<S> {
+    pub(super) fn around(body: Body, _seat: S) -> Body {
+        // A refusal of gRPC must end with its headers.
+        if body.is_end_stream() { body } else { Body::new(Self { body, _seat }) }
+    }
+}
+
+impl<S: Unpin> HttpBody for Seated<S> {
     type Data = Bytes;
     type Error = axum::Error;
 

@@ -130,7 +130,7 @@ impl SyncPlan {
         let effect = rows::before_edit(api, &edit).await?;
         let mark = |(id, is_set): (String, bool)| (id, is_set.then_some(LockedBySource(now.0)));
         let marks = rows::encoded(marks.into_iter().map(mark).collect());
-        let level = api.local()?.router.groups[0].reader.level();
+        let level = api.local()?.router.groups.first.reader.level();
         let level = level.map_err(|it| ApiError::internal(it.to_string()))?;
         let (ask, late_marks) = if level < AccessChange::WITH_DIRECTORY_LEVEL {
             (DirectoryAsk::Edit(edit), marks)

@@ -97,7 +97,8 @@ fn merged(new: v1::SetAppRequest, old: v1::SetAppRequest) -> v1::SetAppRequest {
 async fn set(api: Api, request: v1::SetAppRequest) -> Answered<v1::App> {
     let (platform, router) = (platform(&request.platform)?, &api.local()?.router);
     let (config, name) = (&router.config, platform.name());
-    if router.groups[0].reader.level().map_err(|it| ApiError::internal(it.to_string()))? < LEVEL {
+    if router.groups.first.reader.level().map_err(|it| ApiError::internal(it.to_string()))? < LEVEL
+    {
         let message = "apps need level 2; finish the upgrade, and take upgrade.level_max away";
         return Err(ApiError::new("LEVEL_TOO_LOW", message));
     }

@@ -15,6 +15,7 @@ use tonic::{Response, Status};
 use tower::service_fn;
 
 use super::file::{bucket_failed, digest_of, object_name};
+use super::tenant::check_root;
 use super::{Handler, Methods, grpc};
 use crate::Api;
 use crate::access::{Pass, Proof, Rule};
@@ -37,7 +38,11 @@ pub(super) fn methods(to: &mut Methods) {
     let handler: Handler = Arc::new(move |request| {
         let api = api.clone();
         let opened = service_fn(move |request: tonic::Request<v1::TakeBackupRequest>| {
-            let opened = Box::pin(open(api.clone(), request.extensions().get().cloned()));
+            let opened = Box::pin(open(
+                api.clone(),
+                request.extensions().get().cloned(),
+                request.into_inner(),
+            ));
             async move { Ok::<_, Status>(Response::new(opened.await?.map_err(Status::from).boxed())) }
         });
         Box::pin(async move { grpc().server_streaming(opened, request).await.map(Body::new) })
@@ -48,10 +53,12 @@ pub(super) fn methods(to: &mut Methods) {
 async fn open(
     api: Api,
     pass: Option<Pass>,
+    request: v1::TakeBackupRequest,
 ) -> Answered<impl Stream<Item = Answered<v1::BackupPart>>> {
     let check = |api: &Api| tenants(api).map(drop);
     let api = api.for_audited_stream(pass, Rule::of(proto::TAKE_BACKUP), check).await?;
-    let (local, tenants) = (api.local()?, Source::founded(&tenants(&api)?));
+    let local = api.local()?;
+    let Wanted { tenants, created, awake } = wanted(&api, request.created_tenant).await?;
     let has_all = tenants[0].router.config.check_no_tenant_is_left_out();
     has_all.map_err(|why| ApiError::new("OPERATION_NOT_POSSIBLE", why))?;
     let seat = local.backups.take("", "backups", BACKUPS_MAX)?;
@@ -60,11 +67,11 @@ async fn open(
     // A task of its own lets go of the rows even if nobody reads the stream.
     tokio::spawn(async move {
         let sent = tokio::select! {
-            sent = send_all(&tenants, views, &parts) => sent,
+            sent = send_all(head(&tenants, &views, created), &tenants, views, &parts) => sent,
             error = api.revoked() => Err(error),
             () = stops.cancelled() => Err(ApiError::not_ready()),
         };
-        drop((seat, tenants));
+        drop((seat, tenants, awake));
         match sent {
             Ok(()) => tracing::info!(event = "backup_sent"),
             Err(error) => {
@@ -77,7 +84,41 @@ async fn open(
     Ok(stream::poll_fn(move |context| receiver.poll_recv(context)))
 }
 
-/// All tenants, if the caller may have them. Whoever keeps the people of one tenant can get each of
+/// What one backup is of.
+struct Wanted {
+    tenants: Arc<[Source]>,
+    /// The folders of the created tenants, if it is that of the server.
+    created: Vec<String>,
+    awake: Option<Box<dyn Send + Sync>>,
+}
+
+async fn wanted(api: &Api, folder: Option<String>) -> Answered<Wanted> {
+    let (local, tenants) = (api.local()?, Source::founded(&tenants(api)?));
+    let all = local.router.created_tenants().await?.by_name;
+    if !all.is_empty() {
+        check_root(api)?;
+    }
+    let not_possible = |why: &str| Err(ApiError::new("OPERATION_NOT_POSSIBLE", why));
+    match folder.as_deref() {
+        None if !all.is_empty() => {
+            not_possible("this client would leave the created tenants out; use a newer one")
+        }
+        None | Some("") => Ok(Wanted {
+            tenants,
+            created: all.values().map(|it| it.folder()).collect(),
+            awake: None,
+        }),
+        Some(folder) => match all.values().find(|it| it.folder() == folder) {
+            None => not_possible("the tenant has been removed meanwhile; take the backup again"),
+            Some(tenant) => {
+                let (source, awake) = local.created()?.wake(&tenant.name).await?;
+                Ok(Wanted { tenants: [source].into(), created: Vec::new(), awake: Some(awake) })
+            }
+        },
+    }
+}
+
+/// All configured tenants, if the caller may have them. Whoever keeps the people of one tenant can get each of
 /// its rights, so no right is enough for the data of the others.
 fn tenants(api: &Api) -> Answered<Arc<[Source]>> {
     let is_root = api.call.as_ref().is_none_or(|call| *call.pass.proof == Proof::Root);
@@ -88,8 +129,13 @@ fn tenants(api: &Api) -> Answered<Arc<[Source]>> {
     })
 }
 
-async fn send_all(tenants: &[Source], views: Vec<View>, parts: &Parts) -> Answered<()> {
-    send(parts, Part::Head(head(tenants, &views))).await?;
+async fn send_all(
+    head: v1::BackupHead,
+    tenants: &[Source],
+    views: Vec<View>,
+    parts: &Parts,
+) -> Answered<()> {
+    send(parts, Part::Head(head)).await?;
     let mut end = v1::BackupEnd::default();
     for (source, view) in tenants.iter().zip(views) {
         let tenant = &source.router.config.source.tenant;
@@ -130,11 +176,12 @@ async fn send_all(tenants: &[Source], views: Vec<View>, parts: &Parts) -> Answer
     send(parts, Part::End(end)).await
 }
 
-fn head(tenants: &[Source], views: &[View]) -> v1::BackupHead {
+fn head(tenants: &[Source], views: &[View], created_tenants: Vec<String>) -> v1::BackupHead {
     let server = &tenants[0].router;
     let tenant = |(source, view): (&Source, &View)| v1::BackupTenant {
         name: source.router.config.source.tenant.clone(),
         indexes: view.indexes(),
+        founded_with: source.router.config.cluster.founded_with(view.points.len()).map(u32::from),
     };
     v1::BackupHead {
         cluster_id: server.config.cluster.id.clone(),
@@ -144,6 +191,7 @@ fn head(tenants: &[Source], views: &[View]) -> v1::BackupHead {
         store_format: raft_store::FORMAT_VERSION,
         level: views.iter().map(|it| it.level).max().unwrap_or_default(),
         tenants: tenants.iter().zip(views).map(tenant).collect(),
+        created_tenants,
     }
 }
 

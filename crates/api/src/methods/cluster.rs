@@ -1,4 +1,4 @@
-//! `quorate.v1.ClusterService`: changes the members, drains a node, and moves a leadership.
+//! `quorate.v1.ClusterService`: changes the members and the partitions, drains a node, and moves a leadership.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use proto::v1;
 use super::Methods;
 use crate::error::{Answered, ApiError};
 use crate::{Api, check};
-use cluster::config::host_and_port;
+use cluster::config::{REPLICAS, host_and_port};
 use cluster::members::Change;
 use cluster::router::LeadAsk;
 
@@ -30,6 +30,17 @@ pub(super) fn methods(to: &mut Methods) {
             ApiError::invalid(format!("partition is {}; send 0 to {}", it.partition, count - 1))
         })?;
         lead(&api, it.to, LeadAsk::Take(Partition(partition))).await
+    })
+    .method(async |api: Api, it: v1::SetReplicasRequest| {
+        let count = REPLICAS.into_iter().find(|count| it.count == Some((*count).into()));
+        let count = count.ok_or_else(|| ApiError::invalid("count must be 3 or 5, or 0 for all nodes"))?;
+        api.local()?.router.set_replicas(count, wait(it.wait_ms)?).await?;
+        api.status().await
+    })
+    .method(async |api: Api, it: v1::AddPartitionsRequest| {
+        let count = check::number("count", it.count.into(), 1, Partition::COUNT_MAX.into())?;
+        api.local()?.router.add_partitions(count as u16, wait(it.wait_ms)?).await?;
+        api.status().await
     })
     .method(async |api: Api, it: v1::AddNodeRequest| {
         let joins = Some(new_node(("node_id", it.node_id), it.address)?);
@@ -62,9 +73,12 @@ fn new_node((field, node): (&str, u64), address: String) -> Answered<(u64, Strin
     Ok((node, address))
 }
 
+fn wait(ms: u64) -> Answered<Duration> {
+    check::number("wait_ms", ms, 0, WAIT_MS_MAX).map(Duration::from_millis)
+}
+
 async fn change(api: &Api, change: Change, wait_ms: u64) -> Answered<v1::GetStatusReply> {
-    let wait = Duration::from_millis(check::number("wait_ms", wait_ms, 0, WAIT_MS_MAX)?);
-    api.local()?.router.change_members(&change, wait).await?;
+    api.local()?.router.change_members(&change, wait(wait_ms)?).await?;
     api.status().await
 }
 

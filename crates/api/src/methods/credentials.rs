@@ -53,7 +53,7 @@ fn rights(api: &Api, words: Vec<String>) -> Answered<Rights> {
     let rights = Rights::parse(&check::groups("rights", words)?).map_err(ApiError::invalid)?;
     // A node of release 0.1.0 could not read the row.
     if rights.has_somewhere(Right::Waive) {
-        let level = api.local()?.router.groups[0].reader.level();
+        let level = api.local()?.router.groups.first.reader.level();
         if level.map_err(|it| ApiError::internal(it.to_string()))? < engine::RuleEvent::LEVEL {
             let message =
                 "waive needs level 2; finish the upgrade, and take upgrade.level_max away";

@@ -12,6 +12,7 @@ mod bulk;
 mod changes;
 mod clock;
 mod cluster;
+mod tenant;
 mod decision;
 mod definition;
 mod directory;
@@ -176,6 +177,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         changes::methods,
         clock::methods,
         cluster::methods,
+        tenant::methods,
         decision::methods,
         definition::methods,
         directory::methods,

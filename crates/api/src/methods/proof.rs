@@ -99,7 +99,7 @@ async fn prepare(api: &Api, request: v1::ProveRequest) -> Answered<Search> {
     let of = trial::tried(api, request.definition_key, request.resources).await?;
     let (position, _) = api.read(RunCases { of: of.clone(), cases: Vec::new() }, None).await?;
     let router = &api.local()?.router;
-    let (group, until) = (&router.groups[0], Instant::now() + router.config.request_timeout());
+    let (group, until) = (&router.groups.first, Instant::now() + router.config.request_timeout());
     if !group.wait_applied(position.unwrap_or_default().index, until).await {
         return Err(unavailable("this node is behind; ask again").into());
     }

@@ -37,7 +37,7 @@ pub(crate) struct Backlog {
 }
 
 impl Backlog {
-    pub(super) fn read(rows: &StateReader, now: Millis) -> Result<Self, ReadError> {
+    pub(crate) fn read(rows: &StateReader, now: Millis) -> Result<Self, ReadError> {
         let mut all = Self { work: BTreeSet::new(), next_due: None, planned: Vec::new() };
         for due in rows.due(Millis(u64::MAX), ROWS_MAX)? {
             all.note(due.at, now, || Work::Due(due.key));

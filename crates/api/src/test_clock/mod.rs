@@ -64,7 +64,7 @@ pub(crate) struct Moved {
 impl TestClock {
     /// Puts the node's clock where it was before a restart. No actor may have read it yet.
     pub(crate) fn resume(router: &Router) -> Self {
-        let (clock, group) = (router.accounts.clock.clone(), router.groups[0].clone());
+        let (clock, group) = (router.accounts.clock.clone(), router.groups.first.clone());
         let file = router.config.node.data.join(FILE);
         let kept = std::fs::read_to_string(&file).ok().and_then(|it| it.trim().parse().ok());
         clock.skip(kept.unwrap_or_default());

@@ -38,7 +38,7 @@ pub(super) struct Status {
 /// Wait until every partition has a leader
 #[derive(Args)]
 pub(super) struct Wait {
-    /// Wait also until no node joins or leaves, and every member is ready and has applied
+    /// Wait also until no node joins or leaves, no partition moves, and every member is ready and has applied
     /// everything that the cluster had written when the wait began
     #[arg(long)]
     caught_up: bool,
@@ -186,6 +186,9 @@ impl View {
             if let Some(node) = reply.nodes.iter().find(|it| it.joining || it.leaving) {
                 return Some(format!("node {} still joins or leaves", node.node_id));
             }
+            if reply.moving {
+                return Some("partitions still move, or tenants have not caught up".to_owned());
+            }
             for (number, index) in target {
                 let own = reply.partitions.iter().find(|partition| partition.partition == *number);
                 let applied = own.map_or(0, |partition| partition.applied_index);
@@ -209,7 +212,7 @@ impl View {
         let was_asked = |node: &&NodeStatus| self.replies().any(|it| it.node_id == node.node_id);
         let has_applied = |node: &NodeStatus, partition: &PartitionStatus| {
             let replica = partition.replicas.iter().find(|it| it.node_id == node.node_id);
-            replica.and_then(|it| it.applied_index) >= target.get(&partition.partition).copied()
+            replica.is_none_or(|it| it.applied_index >= target.get(&partition.partition).copied())
         };
         reply.nodes.iter().filter(|it| !was_asked(it)).find_map(|node| {
             if !node.reachable {
@@ -240,6 +243,9 @@ impl View {
         json!({
             "endpoints": self.answers.iter().map(endpoint).collect::<Vec<_>>(),
             "nodes": nodes.into_values().map(|one| self.node(one)).collect::<Vec<_>>(),
+            "replicas": self.replies().find_map(|it| it.replicas),
+            "moving": self.replies().any(|it| it.moving),
+            "adding_up_to": self.replies().find_map(|it| it.adding_up_to),
             "partitions": self.partitions().into_values().map(|one| self.partition(one)).collect::<Vec<_>>(),
         })
     }
@@ -284,7 +290,25 @@ fn status_text(document: &Value) -> String {
     let partitions = "partition, leader, term, level, last_index as last, applied_index as applied, \
         replicas as replicas (node:applied)";
     let nodes = table(&with_standing.collect(), nodes);
-    format!("{nodes}\n\n{}", table(&with_replicas.collect(), partitions))
+    format!("{nodes}\n\n{}{}", table(&with_replicas.collect(), partitions), under_way(document))
+}
+
+/// The nodes of each partition, after they or the partitions have changed.
+pub(super) fn placement_text(status: &Value) -> String {
+    let mut partitions = status["partitions"].as_array().cloned().unwrap_or_default();
+    for partition in &mut partitions {
+        let replicas = partition["replicas"].as_array().into_iter().flatten();
+        partition["nodes"] =
+            Vec::from_iter(replicas.map(|it| it["node_id"].to_string())).join(" ").into();
+    }
+    table(&partitions.into(), "partition, leader, nodes") + under_way(status)
+}
+
+fn under_way(status: &Value) -> &'static str {
+    match is_changing(status) {
+        true => "\n\nThe change goes on; `quorate cluster wait --caught-up` waits for it.",
+        false => "",
+    }
 }
 
 /// The leaders after a drain or a transfer.
@@ -293,10 +317,10 @@ pub(super) fn leaders_text(status: &Value) -> String {
     format!("{nodes}\n\n{}", table(&status["partitions"], "partition, leader, term"))
 }
 
-/// True while a node joins or leaves.
+/// True while a node joins or leaves, or a partition moves.
 pub(super) fn is_changing(status: &Value) -> bool {
     let mut nodes = status["nodes"].as_array().into_iter().flatten();
-    nodes.any(|it| it["joining"] == true || it["leaving"] == true)
+    status["moving"] == true || nodes.any(|it| it["joining"] == true || it["leaving"] == true)
 }
 
 /// The members after a change, or while it is under way.
@@ -305,11 +329,7 @@ pub(super) fn members_text(status: &Value) -> String {
     for node in &mut nodes {
         node["standing"] = node_text(node).into();
     }
-    let text = table(&nodes.into(), "node_id as node, peer_addr as peer address, standing");
-    match is_changing(status) {
-        true => text + "\n\nThe change goes on; `quorate cluster wait --caught-up` waits for it.",
-        false => text,
-    }
+    table(&nodes.into(), "node_id as node, peer_addr as peer address, standing") + under_way(status)
 }
 
 /// Whether a node answers, and what is wrong with its clock, if anything.
@@ -323,6 +343,9 @@ fn node_text(node: &Value) -> String {
         ["damaged", "drained", "joining", "leaving"].into_iter().filter(|it| node[*it] == true)
     {
         text = format!("{text}, {word}");
+    }
+    if let Some(zone) = node["zone"].as_str() {
+        text += &format!(", zone {zone}");
     }
     if node["level_allowed"] != node["level_known"] {
         text += &format!(", holds level {}", node["level_allowed"]);
@@ -347,7 +370,11 @@ fn replicas_text(partition: &Value) -> String {
         }
     });
     let disputed = (partition["disputed"] == true).then(|| "(no majority agrees)".to_owned());
-    text.chain(disputed).collect::<Vec<_>>().join(" ")
+    let to = partition["moves_to"].as_array().filter(|it| !it.is_empty());
+    let moves = to.map(|it| {
+        format!("(moves to {})", Vec::from_iter(it.iter().map(Value::to_string)).join(" "))
+    });
+    text.chain(disputed).chain(moves).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
@@ -379,7 +406,13 @@ mod tests {
         let nodes = (1..=3).map(node).collect();
         (
             format!("n{node_id}"),
-            Ok(GetStatusReply { node_id, version: "1".into(), nodes, partitions: vec![partition] }),
+            Ok(GetStatusReply {
+                node_id,
+                version: "1".into(),
+                nodes,
+                partitions: vec![partition],
+                ..Default::default()
+            }),
         )
     }
 

@@ -44,7 +44,7 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 42] = [
+const FIRST: [(&str, &str); 43] = [
     ("deploy", ""),
     ("try", ""),
     ("prove", ""),
@@ -82,7 +82,11 @@ const FIRST: [(&str, &str); 42] = [
     ("verify", ""),
     ("person", "Hand out and erase the data of a person"),
     ("hold", "Forbid to erase the data of a person"),
-    ("cluster", "Look at nodes and partitions; add, remove, replace and drain nodes"),
+    (
+        "cluster",
+        "Look at nodes and partitions; add, remove, replace and drain nodes; add partitions",
+    ),
+    ("tenant", "Create and remove tenants while the cluster runs"),
     ("storage", ""),
     ("export", ""),
     ("import", ""),

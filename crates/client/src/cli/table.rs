@@ -326,11 +326,23 @@ pub(super) const TABLE: &[Entry] = &[
     entry("definition publications", "ListPublications", |it| {
         table(&it["publications"], "version, asked_by as by, agreed_by, ended_at as at, note")
     }),
+    entry("tenant create", "CreateTenant", |it| list(it, "name, root_token")).places(&["name"]),
+    entry("tenant list", "ListTenants", |it| {
+        table(&it["tenants"], "name, created_at as created, awake")
+    }),
+    entry("tenant renew", "RenewTenant", |it| list(it, "name, root_token")),
+    entry("tenant remove", "RemoveTenant", done),
     entry("storage", "GetStorage", super::storage::text),
     entry("cluster drain", "DrainNode", super::cluster::leaders_text),
     entry("cluster transfer", "TransferLeader", super::cluster::leaders_text).must("to"),
     members("cluster add", "AddNode").must("address"),
     entry("cluster move", "MoveNode", super::cluster::members_text).must("address"),
+    entry("cluster replicas", "SetReplicas", super::cluster::placement_text)
+        .places(&["count"])
+        .defaults(&[("wait_ms", "10m")]),
+    entry("cluster partitions", "AddPartitions", super::cluster::placement_text)
+        .places(&["count"])
+        .defaults(&[("wait_ms", "10m")]),
     members("cluster remove", "RemoveNode"),
     members("cluster replace", "ReplaceNode").flags(&[("new_node_id", "with")]).must("with"),
 ];

@@ -115,7 +115,11 @@ fn node(config: &Config) -> Result<(), Coded> {
     need(config.node.id != 0, "CONFIG_NODE_ID", id)?;
     let zone = &config.node.zone;
     let is_plain = zone.len() <= 64 && zone.trim() == zone && !zone.contains(char::is_control);
-    need(is_plain, "CONFIG_INVALID", "node.zone must be a name of at most 64 bytes, without blanks around it")?;
+    need(
+        is_plain,
+        "CONFIG_INVALID",
+        "node.zone must be a name of at most 64 bytes, without blanks around it",
+    )?;
     let data = "node.data is empty; name the data folder";
     need(!config.node.data.as_os_str().is_empty(), "CONFIG_DATA", data)
 }

@@ -25,6 +25,7 @@ pub use log_filter::log_filter;
 pub use security::AccessConfig;
 pub use settings::{SETTINGS, Setting, dump};
 pub use telemetry::TelemetryConfig;
+pub use tenants::{CREATED, CreatedTenant, is_tenant_name};
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -87,6 +88,9 @@ pub struct Config {
     /// The configurations that follow from `[tenants.NAME]`.
     #[serde(skip)]
     pub tenants: Vec<Config>,
+    /// Set in a tenant that was created by a command.
+    #[serde(skip)]
+    pub created: Option<CreatedTenant>,
     /// Where all this comes from, so that the endpoints can be read again.
     #[serde(skip)]
     pub source: Source,
@@ -151,6 +155,12 @@ impl Default for ClusterConfig {
 }
 
 impl ClusterConfig {
+    /// The number of partitions at the founding, unless the cluster still has so many.
+    #[must_use]
+    pub fn founded_with(&self, partitions: usize) -> Option<u16> {
+        Some(self.partitions).filter(|it| usize::from(*it) != partitions)
+    }
+
     /// The name by which nodes and data folders know their cluster. Each generation has another one.
     #[must_use]
     pub fn name(&self) -> String {

@@ -50,10 +50,13 @@ impl Config {
 
     /// True if callers must sign in.
     pub fn has_sign_in(&self) -> bool {
-        !self.access.root_token_file.as_os_str().is_empty()
+        !self.access.root_token_file.as_os_str().is_empty() || self.created.is_some()
     }
 
     pub fn root_token(&self) -> Result<Option<Fingerprint>, Coded> {
+        if let Some(created) = &self.created {
+            return Ok(Some(created.root));
+        }
         let token =
             secret::read("access.root_token_file", &self.access.root_token_file).map_err(wrong)?;
         let is_fine = |it: &String| {

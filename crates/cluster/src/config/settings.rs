@@ -27,8 +27,13 @@ pub const SETTINGS: &[Setting] = &[
     of("node.id", "a whole number from 1", "number of this node; never given to another one later"),
     of("node.data", "a path", "data folder"),
     of("node.heal", "`true` or `false`", "replace damaged files by a copy, and restart with it"),
-    of("node.zone", "a text of up to 64 bytes", "its rack or zone; the replicas of a partition avoid sharing one"),
-    of("cluster.id",
+    of(
+        "node.zone",
+        "a text of up to 64 bytes",
+        "its rack or zone; the replicas of a partition avoid sharing one",
+    ),
+    of(
+        "cluster.id",
         "a text of 1 to 128 bytes",
         "name of the cluster, the same on every node, for ever",
     ),
@@ -38,7 +43,11 @@ pub const SETTINGS: &[Setting] = &[
         "1 to 256",
         "number of partitions at the cluster's creation, the same on every node for ever; a command adds more",
     ),
-    of("cluster.replicas", "3 or 5; 0 for all nodes", "nodes that hold a partition in a new cluster; `quorate cluster replicas` changes it later"),
+    of(
+        "cluster.replicas",
+        "3 or 5; 0 for all nodes",
+        "nodes that hold a partition in a new cluster; `quorate cluster replicas` changes it later",
+    ),
     of(
         "cluster.peers",
         "at most 9 of `{ id = 1, address = \"host:port\" }`, in the environment `1=host:port,2=host:port`",

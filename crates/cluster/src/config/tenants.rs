@@ -1,9 +1,12 @@
 //! `[tenants.NAME]`: each has sections like the file itself, and becomes a configuration of its own.
+//! A tenant that was created by a command gets the configuration of one without any section.
 
+use access::secret::Fingerprint;
+use serde::{Deserialize, Serialize};
 use toml::{Table, Value};
 
 use super::check::need;
-use super::{Config, Source};
+use super::{AccessConfig, Config, Source};
 use crate::exit_error::Coded;
 
 const CODE: &str = "CONFIG_TENANT";
@@ -32,6 +35,71 @@ const SHARED: [&str; 16] = [
     "limits.read_timeout_ms",
 ];
 
+/// The folder that has a folder for each created tenant, in a data folder and in a backup.
+pub const CREATED: &str = "created";
+
+/// What the server knows of a tenant that was created by a command.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreatedTenant {
+    pub name: String,
+    /// It tells the tenant from earlier ones of the same name.
+    pub id: u64,
+    /// The number of partitions that it was founded with.
+    pub partitions: u16,
+    /// The fingerprint of its root token.
+    pub root: Fingerprint,
+    pub created_at_ms: u64,
+}
+
+impl CreatedTenant {
+    /// The name of its folder.
+    pub fn folder(&self) -> String {
+        format!("{}-{}", self.name, self.id)
+    }
+
+    /// The name and the id in the name of a folder.
+    pub fn of_folder(folder: &str) -> Option<(&str, u64)> {
+        let (name, id) = folder.trim_end_matches('/').rsplit_once('-')?;
+        Some((name, id.parse().ok()?)).filter(|_| is_tenant_name(name))
+    }
+}
+
+/// True for up to 32 small letters, digits and hyphens.
+pub fn is_tenant_name(name: &str) -> bool {
+    (1..=NAME_BYTES_MAX).contains(&name.len())
+        && name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+}
+
+impl Config {
+    /// The configuration of a created tenant of this server.
+    #[must_use]
+    pub fn of_created(&self, tenant: &CreatedTenant) -> Self {
+        let Self { oidc, ldap, apps, endpoints, inbound, outbound, tenants, .. } = Self::default();
+        let source = Source { tenant: tenant.name.clone(), ..Source::default() };
+        let (access, created) = (AccessConfig::default(), Some(tenant.clone()));
+        let mut config = Self {
+            access,
+            oidc,
+            ldap,
+            apps,
+            endpoints,
+            inbound,
+            outbound,
+            tenants,
+            source,
+            created,
+            ..self.clone()
+        };
+        config.cluster.id += &format!("/{CREATED}/{}", tenant.folder());
+        config.cluster.partitions = tenant.partitions;
+        config.node.data.extend([CREATED, &tenant.folder()]);
+        if !config.retention.export.as_os_str().is_empty() {
+            config.retention.export.extend([CREATED, &tenant.folder()]);
+        }
+        config
+    }
+}
+
 /// Takes the tenants out of a file.
 pub(super) fn take(file: &mut Table) -> Result<Vec<(String, Table)>, Coded> {
     let hint = format!(
@@ -40,11 +108,7 @@ pub(super) fn take(file: &mut Table) -> Result<Vec<(String, Table)>, Coded> {
     let table =
         |value| if let Value::Table(it) = value { Ok(it) } else { Err(Coded::config(CODE, &hint)) };
     let all = file.remove("tenants").map(table).transpose()?.unwrap_or_default();
-    let is_name = |name: &String| {
-        (1..=NAME_BYTES_MAX).contains(&name.len())
-            && name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-'))
-    };
-    need(all.len() <= TENANTS_MAX && all.keys().all(is_name), CODE, &hint)?;
+    need(all.len() <= TENANTS_MAX && all.keys().all(|it| is_tenant_name(it)), CODE, &hint)?;
     all.into_iter().map(|(name, sections)| Ok((name, table(sections)?))).collect()
 }
 

@@ -237,7 +237,8 @@ impl Healing {
         let is_new =
             |node, it: &Health| roster.part_of(node) == Some(Part::Joins) && it.harm == Harm::Sound;
         let counts = |node| others.get(&node).is_some_and(|it| stays(it) || is_new(node, it));
-        if self.is_majority(counts) && self.is_majority_of_own_groups(others, counts)
+        if self.is_majority(counts)
+            && self.is_majority_of_own_groups(others, counts)
             && others.values().any(|it| stays(it) && it.harm == Harm::Sound)
         {
             return Ok(());
@@ -261,10 +262,19 @@ impl Healing {
     }
 
     /// The same for each partition that lives on this node and some others.
-    fn is_majority_of_own_groups(&self, others: &BTreeMap<NodeId, Health>, is_among: impl Fn(NodeId) -> bool) -> bool {
-        let layouts = others.values().filter_map(|it| it.layout.clone()).chain(self.health().layout);
-        let sets = layouts.max_by_key(|it| it.revision).map(|it| it.voter_sets_of(self.links.members.node));
-        sets.iter().flatten().all(|set| 2 * set.iter().filter(|it| is_among(**it)).count() > set.len())
+    fn is_majority_of_own_groups(
+        &self,
+        others: &BTreeMap<NodeId, Health>,
+        is_among: impl Fn(NodeId) -> bool,
+    ) -> bool {
+        let layouts =
+            others.values().filter_map(|it| it.layout.clone()).chain(self.health().layout);
+        let sets = layouts
+            .max_by_key(|it| it.revision)
+            .map(|it| it.voter_sets_of(self.links.members.node));
+        sets.iter()
+            .flatten()
+            .all(|set| 2 * set.iter().filter(|it| is_among(**it)).count() > set.len())
     }
 
     fn health(&self) -> Health {
@@ -294,7 +304,13 @@ impl Healing {
     async fn health_of_first_release(&self, link: &Link) -> Option<Health> {
         let votes =
             crate::node_reports::asks_whether_it_votes(link, self.links.members.node).await?;
-        Some(Health { votes, has_log: votes, is_restarting: false, harm: Harm::Sound, layout: None })
+        Some(Health {
+            votes,
+            has_log: votes,
+            is_restarting: false,
+            harm: Harm::Sound,
+            layout: None,
+        })
     }
 }
 

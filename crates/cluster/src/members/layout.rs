@@ -19,7 +19,7 @@ pub struct Layout {
     /// It rises with each change, and is 0 while there is no document.
     pub revision: u64,
     /// The generation of the cluster whose nodes it names.
-    pub(super) generation: u64,
+    pub generation: u64,
     /// On how many nodes a partition lives, once that is decided; 0 for all. Only that of the server itself counts.
     pub replicas: Option<u8>,
     /// The numbers of partitions that the tenant has had. The last one is that of those which are open.
@@ -38,10 +38,13 @@ pub struct Seats {
     pub now: Nodes,
     /// Where it is moving.
     pub next: Option<Nodes>,
+    /// Where it was moving before. It may have got there, so these count until it has arrived at `next`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub called_off: BTreeSet<Nodes>,
 }
 
 /// The seats of a partition that no layout knows.
-static EVERYWHERE: Seats = Seats { now: Nodes::new(), next: None };
+static EVERYWHERE: Seats = Seats { now: Nodes::new(), next: None, called_off: BTreeSet::new() };
 
 fn has(nodes: &Nodes, node: NodeId) -> bool {
     nodes.is_empty() || nodes.contains(&node)
@@ -55,17 +58,29 @@ impl Seats {
 
     /// True if the node must have a replica.
     pub fn names(&self, node: NodeId) -> bool {
-        has(&self.now, node) || has(self.wanted(), node)
+        self.all_sets().any(|it| has(it, node))
     }
 
     /// True if its replica neither comes nor goes, so that it can serve reads.
     pub fn is_steady(&self, node: NodeId) -> bool {
-        has(&self.now, node) && has(self.wanted(), node)
+        self.all_sets().all(|it| has(it, node))
     }
 
     /// The sets of voters that need a majority, apart from that of all members.
     pub fn voter_sets(&self) -> impl Iterator<Item = &Nodes> {
-        std::iter::once(&self.now).chain(&self.next).filter(|it| !it.is_empty())
+        self.all_sets().filter(|it| !it.is_empty())
+    }
+
+    /// Every set of nodes that may be its voters.
+    pub fn all_sets(&self) -> impl Iterator<Item = &Nodes> {
+        std::iter::once(&self.now).chain(&self.next).chain(&self.called_off)
+    }
+
+    /// Gives it another goal.
+    pub(super) fn turn_to(&mut self, nodes: Nodes) {
+        if self.next.as_ref() != Some(&nodes) {
+            self.called_off.extend(self.next.replace(nodes));
+        }
     }
 }
 
@@ -126,7 +141,8 @@ impl Layout {
         let (mut leads, count) = (vec![0; voters.len()], voters.len());
         let of_partition = |(number, seats): (usize, &Seats)| {
             let turn = (0..count).map(|step| (offset + number + step) % count);
-            let chosen = turn.filter(|it| has(seats.wanted(), voters[*it])).min_by_key(|it| leads[*it])?;
+            let chosen =
+                turn.filter(|it| has(seats.wanted(), voters[*it])).min_by_key(|it| leads[*it])?;
             leads[chosen] += 1;
             Some(voters[chosen])
         };

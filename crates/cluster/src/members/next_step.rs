@@ -19,7 +19,10 @@ pub fn next_step(
 ) -> Option<ChangeMembers<NodeId, Peer>> {
     let revision = peers.values().map(|it| it.revision).max()?;
     let lacks_one = peers.keys().any(|it| members.get_node(it).is_none());
-    if revision_of(members) < revision || lacks_one || members.learner_ids().any(|it| !peers.contains_key(&it)) {
+    if revision_of(members) < revision
+        || lacks_one
+        || members.learner_ids().any(|it| !peers.contains_key(&it))
+    {
         return Some(ChangeMembers::ReplaceAllNodes(with_voters(peers.clone(), members)));
     }
     if members.get_joint_config().len() > 1 {
@@ -33,7 +36,10 @@ pub fn next_step(
 }
 
 /// These nodes and the present voters, which leave in a later step.
-pub fn with_voters(mut peers: BTreeMap<NodeId, Peer>, members: &Membership) -> BTreeMap<NodeId, Peer> {
+pub fn with_voters(
+    mut peers: BTreeMap<NodeId, Peer>,
+    members: &Membership,
+) -> BTreeMap<NodeId, Peer> {
     for node in members.voter_ids() {
         peers.entry(node).or_insert_with(|| Peer { part: Part::Leaves, ..Peer::default() });
     }

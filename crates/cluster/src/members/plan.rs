@@ -56,7 +56,7 @@ impl Layout {
         let mut next = self.clone();
         for (partition, seats) in (0..).map(Partition).zip(&mut next.seats) {
             if let Some(nodes) = seats.next.take_if(|_| arrived.contains(&partition)) {
-                seats.now = nodes;
+                *seats = Seats { now: nodes, ..Seats::default() };
             }
         }
         let open = usize::from(self.partitions());
@@ -64,7 +64,7 @@ impl Layout {
             let placed = next.seats[..open].iter_mut().filter(|it| **it != Seats::default());
             let (mut moving, waiting): (Vec<_>, Vec<_>) = placed.partition(|it| it.next.is_some());
             moving.extend(waiting.into_iter().take(COPIES_MAX.saturating_sub(moving.len())));
-            moving.into_iter().for_each(|it| it.next = Some(Nodes::new()));
+            moving.into_iter().for_each(|it| it.turn_to(Nodes::new()));
             return next;
         }
         next.note_zones(now);
@@ -72,8 +72,11 @@ impl Layout {
             if seats.now.is_empty() {
                 seats.now.clone_from(&now.present);
             }
-            // A node may have left since the move began.
-            seats.next.take_if(|it| it.is_empty() || !it.is_subset(&now.goal));
+        }
+        for at in 1..open {
+            if let Some(nodes) = next.other_goal(&next.seats[at], now) {
+                next.seats[at].turn_to(nodes);
+            }
         }
         while let Some((_, at, nodes)) = next.best_move(now) {
             next.seats[at].next = Some(nodes);
@@ -91,7 +94,7 @@ impl Layout {
                 true => next.filled(Nodes::new(), now)?,
                 false => now.present.clone(),
             };
-            next.seats.push(Seats { now: founders, next: None });
+            next.seats.push(Seats { now: founders, ..Seats::default() });
         }
         Some(next)
     }
@@ -99,6 +102,19 @@ impl Layout {
     fn note_zones(&mut self, now: &Circumstances) {
         self.zones.extend(now.zones.clone());
         self.zones.retain(|node, zone| now.goal.contains(node) && !zone.is_empty());
+    }
+
+    /// Where a partition goes instead, if its move leads to a node that has left or does not work.
+    fn other_goal(&self, seats: &Seats, now: &Circumstances) -> Option<Nodes> {
+        let next = seats.next.as_ref()?;
+        if !next.is_empty()
+            && next.is_subset(&now.goal)
+            && (next - &seats.now).is_subset(&now.working)
+        {
+            return None;
+        }
+        let back = || seats.now.is_subset(&now.goal).then(|| seats.now.clone());
+        self.improved(&seats.now, now).map(|it| it.1).or_else(back)
     }
 
     fn best_move(&self, now: &Circumstances) -> Option<Move> {
@@ -129,7 +145,8 @@ impl Layout {
         let others = others.filter(|_| nodes.is_subset(&now.working));
         let swaps = others.flat_map(|to| nodes.iter().map(move |from| (*from, *to)));
         let better = swaps.filter_map(|(from, to)| {
-            let swapped = Nodes::from_iter(nodes.iter().copied().filter(|it| *it != from).chain([to]));
+            let swapped =
+                Nodes::from_iter(nodes.iter().copied().filter(|it| *it != from).chain([to]));
             let gap = self.load(from).saturating_sub(self.load(to));
             let urgency = match self.crowding(&swapped).cmp(&self.crowding(nodes)) {
                 std::cmp::Ordering::Less => Urgency::Zones,
@@ -223,7 +240,8 @@ mod tests {
     fn a_dead_node_keeps_its_replicas_until_it_is_removed() {
         let mut layout = Layout::founded(11, 1);
         settle(&mut layout, &nodes(1..=5));
-        let (before, dead) = (layout.clone(), Circumstances { working: (1..=4).collect(), ..nodes(1..=5) });
+        let (before, dead) =
+            (layout.clone(), Circumstances { working: (1..=4).collect(), ..nodes(1..=5) });
         settle(&mut layout, &dead);
         assert_eq!(layout, before);
         settle(&mut layout, &Circumstances { goal: (1..=4).collect(), ..dead });
@@ -234,8 +252,21 @@ mod tests {
     }
 
     #[test]
+    fn a_move_to_a_node_that_dies_turns_elsewhere_and_is_not_forgotten() {
+        let mut layout = Layout::founded(2, 1);
+        layout.seats[1] =
+            Seats { now: [1, 2, 5].into(), next: Some([1, 2, 4].into()), ..Seats::default() };
+        let now =
+            Circumstances { goal: (1..=4).collect(), working: [1, 2, 3, 5].into(), ..nodes(1..=5) };
+        let seats = layout.planned_for(&now, &BTreeSet::new()).seats.remove(1);
+        assert_eq!(seats.next, Some([1, 2, 3].into()));
+        assert!(seats.names(4) && !seats.is_steady(4) && !seats.is_steady(5));
+    }
+
+    #[test]
     fn zones_come_before_even_loads() {
-        let zones = [(1, "a"), (2, "a"), (3, "a"), (4, "b"), (5, "c")].map(|(node, it)| (node, it.into()));
+        let zones =
+            [(1, "a"), (2, "a"), (3, "a"), (4, "b"), (5, "c")].map(|(node, it)| (node, it.into()));
         let now = Circumstances { zones: zones.into(), present: (1..=3).collect(), ..nodes(1..=5) };
         let mut layout = Layout::founded(7, 1);
         settle(&mut layout, &now);

@@ -289,7 +289,10 @@ mod tests {
 
     #[test]
     fn preferred_leaders_take_turns() {
-        let leaders = [0, 1, 2, 3].map(|it| roster(3).preferred_leader(Partition(it)));
-        assert_eq!(leaders, [1, 2, 3, 1].map(Some));
+        let leaders = |offset| {
+            crate::members::Layout::founded(4, 1).preferred_leaders(&roster(3).voters(), offset)
+        };
+        assert_eq!(leaders(0), [1, 2, 3, 1].map(Some));
+        assert_eq!(leaders(1), [2, 3, 1, 2].map(Some));
     }
 }

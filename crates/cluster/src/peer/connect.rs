@@ -38,6 +38,8 @@ pub struct Greeter {
     pub tls: Option<Arc<Tls>>,
     /// They learn from each greeting.
     pub members: Arc<Members>,
+    /// True if the tenant may sleep, so that a lost connection is no news.
+    pub may_sleep: bool,
     /// The greeting for the node with this id.
     pub greet: Arc<dyn Fn(u64) -> Hello + Send + Sync>,
     /// Called with a greeting before the new connection carries any call.
@@ -89,13 +91,15 @@ impl Link {
                 if reason.starts_with("NODE_REMOVED") {
                     greeter.members.refused_as_removed();
                 }
-                return self.lost(false, reason);
+                return self.lost(greeter, false, reason);
             }
         };
         let protocol = greeting.protocol;
         (greeter.greeted)(greeting);
         self.connected(closing.0.clone(), protocol);
-        tracing::info!(event = "peer_connected", peer = self.node(), address);
+        if !greeter.may_sleep {
+            tracing::info!(event = "peer_connected", peer = self.node(), address);
+        }
         loop {
             match answers.next().await {
                 Some(Ok(message)) => {
@@ -103,8 +107,8 @@ impl Link {
                         self.answered(frame);
                     }
                 }
-                Some(Err(status)) => return self.lost(true, status.message().to_owned()),
-                None => return self.lost(true, "the peer closed the connection".into()),
+                Some(Err(status)) => return self.lost(greeter, true, status.message().to_owned()),
+                None => return self.lost(greeter, true, "the peer closed the connection".into()),
             }
         }
     }
@@ -148,8 +152,8 @@ impl Link {
     }
 
     /// Logs that the connection is lost, once per reason.
-    fn lost(&self, was_up: bool, reason: String) -> bool {
-        if self.disconnected(reason.clone()) {
+    fn lost(&self, greeter: &Greeter, was_up: bool, reason: String) -> bool {
+        if self.disconnected(reason.clone()) && !greeter.may_sleep {
             let (peer, address) = (self.node(), self.address());
             tracing::warn!(event = "peer_disconnected", peer, address, reason);
         }

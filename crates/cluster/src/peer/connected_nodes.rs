@@ -15,7 +15,7 @@ const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(30);
 
 /// The nodes connected to this one.
 pub struct Guests {
-    pub(super) cluster: String,
+    pub cluster: String,
     partitions: u16,
     boot: Uuid,
     members: Arc<Members>,

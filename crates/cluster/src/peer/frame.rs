@@ -56,6 +56,9 @@ pub struct Hello {
     /// release 0.1.0.
     #[prost(string, repeated, tag = "12")]
     pub tenants: Vec<String>,
+    /// True if a tenant that sleeps need not wake for this node.
+    #[prost(bool, tag = "13")]
+    pub is_quiet: bool,
 }
 
 impl Hello {

@@ -49,10 +49,12 @@ pub struct Call {
 /// Serves calls. The error is a text for the caller.
 pub type Serve = Arc<dyn Fn(Call) -> BoxFuture<'static, Result<Bytes, String>> + Send + Sync>;
 
-/// Answers a node that connects. Its greeting says which of the `tenants` it means. With TLS, `names` are those
-/// in its certificate.
+/// Finds the tenant that a greeting means, or else the server itself. None for a tenant that sleeps.
+pub type FindTenant = Arc<dyn Fn(&Hello) -> Option<PeerService> + Send + Sync>;
+
+/// Answers a node that connects. With TLS, `names` are those in its certificate.
 pub async fn answer(
-    tenants: Arc<[PeerService]>,
+    tenants: FindTenant,
     names: Vec<String>,
     request: axum::extract::Request,
 ) -> axum::response::Response {
@@ -69,7 +71,7 @@ pub async fn answer(
 }
 
 async fn greet(
-    tenants: Arc<[PeerService]>,
+    tenants: FindTenant,
     names: Vec<String>,
     mut calls: Streaming<Frames>,
 ) -> Result<Response<Answers>, Status> {
@@ -79,7 +81,7 @@ async fn greet(
         .and_then(|message| message.hello)
         .ok_or_else(|| Status::invalid_argument("PEER_PROTOCOL: no greeting came"))?;
     let service =
-        tenants.iter().find(|it| it.guests.cluster == hello.cluster).unwrap_or(&tenants[0]);
+        tenants(&hello).ok_or_else(|| Status::failed_precondition("the tenant sleeps"))?;
     let wanted = service.greeter.tls.as_ref().map(|tls| tls.name_of(hello.node));
     let root = (service.greeter.greet)(hello.node).root;
     let admitted = match wanted.filter(|it| !names.contains(it)) {
@@ -106,7 +108,7 @@ async fn greet(
             "unless you are replacing the token, a file is wrong"
         );
     }
-    Ok(Response::new(service.clone().connect(hello, calls)))
+    Ok(Response::new(service.connect(hello, calls)))
 }
 
 #[derive(Clone)]

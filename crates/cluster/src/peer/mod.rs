@@ -20,7 +20,7 @@ pub use connected_nodes::Guests;
 pub use frame::{Hello, Kind, PROTOCOL};
 pub use link::{CallError, Link, LinkState};
 pub use links::Links;
-pub use listen::{Call, PeerService, Serve, answer};
+pub use listen::{Call, FindTenant, PeerService, Serve, answer};
 
 use std::time::Duration;
 

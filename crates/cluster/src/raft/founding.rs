@@ -100,7 +100,8 @@ impl Founding {
         let here = self.initialized().await;
         if self.voter.votes() && here.iter().all(|initialized| *initialized) {
             // The only node of a cluster need not wait for the silence of a leader.
-            for group in self.groups.steady_replicas().iter().filter(|_| roster.members.len() == 1) {
+            for group in self.groups.steady_replicas().iter().filter(|_| roster.members.len() == 1)
+            {
                 group.raft.trigger().elect(false).await.map_err(|error| error.to_string())?;
             }
             return Ok(true);
@@ -216,13 +217,17 @@ impl Founding {
                 // The leader that this node knows may no longer lead.
                 let leader = group.leader().ok_or_else(no_leader)?;
                 position = Some(self.position(&group, leader).await.map_err(|_| no_leader())?);
-            } else if partition.0 < layout.partitions() || layout.of(partition).names(self.config.node.id) {
+            } else if partition.0 < layout.partitions()
+                || layout.of(partition).names(self.config.node.id)
+            {
                 let standing = GroupStanding::ask(&self.groups, &self.links, partition).await;
                 let GroupStanding { committed, members, .. } = standing.map_err(|_| no_leader())?;
                 if partition.0 == 0 || members.contains(&self.config.node.id) {
                     position = Some(committed.index);
                 } else {
-                    let raised = store.grow(layout.planned()).and_then(|()| store.raise_floor(partition, committed));
+                    let raised = store
+                        .grow(layout.planned())
+                        .and_then(|()| store.raise_floor(partition, committed));
                     raised.map_err(|error| format!("the data folder can't be written: {error}"))?;
                 }
             }

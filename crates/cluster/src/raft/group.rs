@@ -20,7 +20,6 @@ use super::findings::{Checksums, Findings};
 use super::known_leader::KnownLeader;
 use super::snapshot::{Incoming, Outgoing};
 
-
 /// After this silence between a leader and its followers, the group counts as having no leader.
 pub(super) const SILENCE_MAX: Duration = Duration::from_secs(3);
 /// Room in the channel to openraft's core, which must never be full. The core sends into it itself,
@@ -67,7 +66,12 @@ pub(super) fn settings(options: &RaftOptions) -> Result<openraft::Config, Config
 }
 
 impl Group {
-    pub(super) fn new(partition: Partition, raft: Raft, store: &Arc<Store>, outgoing: Outgoing) -> Self {
+    pub(super) fn new(
+        partition: Partition,
+        raft: Raft,
+        store: &Arc<Store>,
+        outgoing: Outgoing,
+    ) -> Self {
         Self {
             partition,
             barrier: Barrier::new(raft.clone()),

@@ -83,7 +83,11 @@ impl Groups {
     ///
     /// # Errors
     /// If openraft refuses the configuration or the content of the store.
-    pub async fn open(config: &Arc<Config>, store: &Arc<Store>, links: &Arc<Links>) -> Result<Self, Coded> {
+    pub async fn open(
+        config: &Arc<Config>,
+        store: &Arc<Store>,
+        links: &Arc<Links>,
+    ) -> Result<Self, Coded> {
         let (raft, cluster) = (&config.raft, &config.cluster);
         let options = RaftOptions {
             cluster: cluster.id.clone(),
@@ -91,8 +95,9 @@ impl Groups {
             election_min_ms: raft.election_min_ms,
             election_max_ms: raft.election_max_ms,
         };
-        let settings = group::settings(&options)
-            .map_err(|error| Coded::config("CONFIG_RAFT", format!("[raft] is not valid: {error}")))?;
+        let settings = group::settings(&options).map_err(|error| {
+            Coded::config("CONFIG_RAFT", format!("[raft] is not valid: {error}"))
+        })?;
         let (config, store, links) = (config.clone(), store.clone(), links.clone());
         let layout = RwLock::new(Layout::founded(cluster.partitions, cluster.generation).into());
         let opener = Opener { config, store, links, settings: settings.into() };
@@ -112,8 +117,11 @@ impl Groups {
         // A failed write ends the node.
         let _ = store.grow(layout.planned());
         let is_named = |it: Partition| it.0 < layout.planned() && layout.of(it).names(self.node());
-        let closed = (0..store.partitions()).map(Partition).filter(|it| self.replica(*it).is_none());
-        closed.filter(|it| !store.is_in_use(*it) && (is_named(*it) || store.has_replica(*it))).collect()
+        let closed =
+            (0..store.partitions()).map(Partition).filter(|it| self.replica(*it).is_none());
+        closed
+            .filter(|it| !store.is_in_use(*it) && (is_named(*it) || store.has_replica(*it)))
+            .collect()
     }
 
     pub(super) async fn open_replica(&self, partition: Partition) -> Result<Arc<Group>, Coded> {

@@ -26,7 +26,8 @@ const FOUNDER_WAIT: Duration = Duration::from_secs(1);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Does all that belongs to one replica, until the token is cancelled.
-pub type Attend = Box<dyn Fn(Arc<Group>, CancellationToken) -> BoxFuture<'static, ()> + Send + Sync>;
+pub type Attend =
+    Box<dyn Fn(Arc<Group>, CancellationToken) -> BoxFuture<'static, ()> + Send + Sync>;
 
 struct Attended {
     stop: CancellationToken,
@@ -42,7 +43,12 @@ struct Replicas {
 }
 
 /// Works until `stop`, and then waits until all that attends the replicas has ended.
-pub async fn keep_replicas(node: Arc<Founding>, attend: Attend, fatal: FatalHook, stop: CancellationToken) {
+pub async fn keep_replicas(
+    node: Arc<Founding>,
+    attend: Attend,
+    fatal: FatalHook,
+    stop: CancellationToken,
+) {
     let mut replicas = Replicas { node, attend, stop: stop.clone(), attended: BTreeMap::new() };
     for group in replicas.node.groups.replicas() {
         replicas.attend(group);
@@ -86,7 +92,8 @@ impl Replicas {
         let asked = leaving.iter().map(|it| GroupStanding::ask(groups, &node.links, it.partition));
         let answers = self.stop.run_until_cancelled(join_all(asked)).await.unwrap_or_default();
         for (group, standing) in leaving.into_iter().zip(answers) {
-            if let Some(it) = standing.ok().filter(|it| !it.members.contains(&node.config.node.id)) {
+            if let Some(it) = standing.ok().filter(|it| !it.members.contains(&node.config.node.id))
+            {
                 self.drop_replica(group, it.committed).await;
             }
         }
@@ -103,7 +110,8 @@ impl Replicas {
             && node.voter.votes()
             && group.store.floor(partition).is_none()
             && !group.is_initialized().await
-            && let Err(error) = group.initialize(founders.iter().map(|it| (*it, Peer::default())).collect()).await
+            && let Err(error) =
+                group.initialize(founders.iter().map(|it| (*it, Peer::default())).collect()).await
         {
             tracing::warn!(event = "founding_waits", partition = partition.0, error);
         }

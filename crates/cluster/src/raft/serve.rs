@@ -13,7 +13,8 @@ use super::{append, vacancy};
 use crate::codec;
 use crate::peer::{Call, Kind};
 
-const TOO_OLD: &str = "the candidate lacks entries that this node had when it gave the partition up";
+const TOO_OLD: &str =
+    "the candidate lacks entries that this node had when it gave the partition up";
 
 /// Serves one call to a group. The error is a text for the other node. `is_newest` says whether the
 /// other nodes show that no newer leader can exist.

@@ -32,14 +32,25 @@ impl GroupStanding {
         let before = group.committed_members();
         let committed = group.barrier.pass().await.map_err(|it| it.to_string())?;
         let (after, (mut members, newest)) = (group.committed_members(), group.nodes());
-        members.extend([&before, &after].into_iter().flat_map(|it| it.membership().nodes().map(|it| *it.0)));
+        members.extend(
+            [&before, &after].into_iter().flat_map(|it| it.membership().nodes().map(|it| *it.0)),
+        );
         let newest = Nodes::from_iter(newest);
-        let is_settled = matches!(&after.membership().get_joint_config()[..], [only] if *only == newest);
-        Ok(Self { committed, members: Nodes::from_iter(members), voters: is_settled.then_some(newest) })
+        let is_settled =
+            matches!(&after.membership().get_joint_config()[..], [only] if *only == newest);
+        Ok(Self {
+            committed,
+            members: Nodes::from_iter(members),
+            voters: is_settled.then_some(newest),
+        })
     }
 
     /// Asks the node that seems to lead, once.
-    pub(crate) async fn ask(groups: &Groups, links: &Links, partition: Partition) -> Result<Self, String> {
+    pub(crate) async fn ask(
+        groups: &Groups,
+        links: &Links,
+        partition: Partition,
+    ) -> Result<Self, String> {
         if let Some(group) = groups.led(partition) {
             return Self::of(&group).await;
         }

@@ -35,7 +35,7 @@ pub async fn fill_vacancies(node: Arc<Founding>, guests: Arc<Guests>) {
     };
     loop {
         tokio::time::sleep(heartbeat / LOOKS_PER_HEARTBEAT).await;
-        
+
         let replicas = node.groups.replicas();
         let mut elections = Vec::new();
         for group in &replicas {
@@ -100,5 +100,3 @@ pub(super) fn answer(group: &Group, request: &VoteRequest<TypeConfig>) -> VoteRe
 fn vote_of(group: &Group) -> Vote {
     group.raft.server_metrics().borrow_watched().vote
 }
-
-

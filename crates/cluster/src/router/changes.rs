@@ -80,12 +80,14 @@ impl Router {
         let until = Instant::now() + RESUME_TIMEOUT;
         for group in self.groups.steady_replicas() {
             let index = *from.get(usize::from(group.partition.0))?;
-            (group.wait_applied(index, until).await && !was_restored(&group, index)).then_some(())?;
+            (group.wait_applied(index, until).await && !was_restored(&group, index))
+                .then_some(())?;
         }
         let turn = timeout_at(until, self.lookout.resuming.clone().acquire_owned()).await.ok()?;
         let router = self.clone();
         // The turn lasts until the work is done, even if the caller goes away.
-        let look = tokio::spawn(async move { (router.look(Some(&from), RESUME_STEPS_MAX).await, turn).0 });
+        let look =
+            tokio::spawn(async move { (router.look(Some(&from), RESUME_STEPS_MAX).await, turn).0 });
         let (changed, is_whole) = look.await.ok()?;
         is_whole.then_some(changed)
     }
@@ -115,13 +117,17 @@ impl Router {
     /// read keeps its index, so the next look begins at the same place. False if there was one.
     async fn look(&self, from: Option<&[u64]>, steps_max: usize) -> (Changed, bool) {
         let (all, own) = (Vec::from_iter(self.groups.partitions()), self.groups.steady_replicas());
-        let index = |it: Partition| from.map(|all| all.get(usize::from(it.0)).copied().unwrap_or(0));
+        let index =
+            |it: Partition| from.map(|all| all.get(usize::from(it.0)).copied().unwrap_or(0));
         let here = Vec::from_iter(own.iter().map(|it| it.partition));
-        let of_here = self.read_changes(&own, here.iter().map(|it| index(*it)).collect(), steps_max);
-        let there = Vec::from_iter(all.iter().filter(|it| !here.contains(it)).map(|it| async move {
-            let answer = self.ask_holder(*it, &ReplicaAsk::Changes(index(*it), steps_max)).await;
-            (vec![*it], answer.map(|it| it.1))
-        }));
+        let of_here =
+            self.read_changes(&own, here.iter().map(|it| index(*it)).collect(), steps_max);
+        let there =
+            Vec::from_iter(all.iter().filter(|it| !here.contains(it)).map(|it| async move {
+                let answer =
+                    self.ask_holder(*it, &ReplicaAsk::Changes(index(*it), steps_max)).await;
+                (vec![*it], answer.map(|it| it.1))
+            }));
         let (of_here, of_others) = join(of_here, join_all(there)).await;
         let until = all.iter().map(|it| index(*it).unwrap_or(0)).collect();
         let (mut changed, mut is_whole) = (Changed { until, ..Changed::default() }, true);
@@ -129,7 +135,11 @@ impl Router {
             is_whole &= part.is_ok();
             let Ok(Changed { until, missed, instances }) = part else { continue };
             for (partition, until) in partitions.into_iter().zip(until) {
-                changed.until.get_mut(usize::from(partition.0)).into_iter().for_each(|it| *it = until.max(*it));
+                changed
+                    .until
+                    .get_mut(usize::from(partition.0))
+                    .into_iter()
+                    .for_each(|it| *it = until.max(*it));
             }
             changed.missed |= missed;
             for (audience, keys) in instances {
@@ -140,7 +150,12 @@ impl Router {
     }
 
     /// One partition of a look of another node.
-    pub(super) async fn changes_here(&self, partition: Partition, from: Option<u64>, steps_max: usize) -> Result<Changed, Failure> {
+    pub(super) async fn changes_here(
+        &self,
+        partition: Partition,
+        from: Option<u64>,
+        steps_max: usize,
+    ) -> Result<Changed, Failure> {
         let group = self.reached(partition, from.unwrap_or(0)).await?;
         if from.is_some_and(|it| was_restored(&group, it)) {
             return Ok(Changed::nothing(std::slice::from_ref(&group.reader), true));
@@ -149,9 +164,15 @@ impl Router {
     }
 
     /// It reads on a thread that may block, unless there is nothing to read.
-    async fn read_changes(&self, groups: &[Arc<Group>], from: Option<Vec<u64>>, steps_max: usize) -> Result<Changed, Failure> {
+    async fn read_changes(
+        &self,
+        groups: &[Arc<Group>],
+        from: Option<Vec<u64>>,
+        steps_max: usize,
+    ) -> Result<Changed, Failure> {
         let readers = Vec::from_iter(groups.iter().map(|it| it.reader.clone()));
-        let (now, reads, with_people) = (Changed::nothing(&readers, false), self.reads.clone(), self.config.has_sign_in());
+        let (now, reads, with_people) =
+            (Changed::nothing(&readers, false), self.reads.clone(), self.config.has_sign_in());
         let Some(from) = from.filter(|it| *it != now.until) else { return Ok(now) };
         let look = move || reads.changes(&readers, &from, steps_max, with_people);
         tokio::task::spawn_blocking(look).await.map_err(unreadable)?

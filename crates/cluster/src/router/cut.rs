@@ -9,7 +9,6 @@
 //! A cut of the logs needs no rows. If all leaders name the same indexes twice, these were the committed
 //! state at any moment between the two rounds.
 
-
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -149,7 +148,11 @@ async fn wait_until_agreed(tenants: &[Source], until: Instant) -> Result<(), Fai
 }
 
 /// Freezes the rows until no leader has committed more.
-async fn settle(tenants: &[Source], mut indexes: Vec<Vec<u64>>, until: Instant) -> Result<Vec<View>, Failure> {
+async fn settle(
+    tenants: &[Source],
+    mut indexes: Vec<Vec<u64>>,
+    until: Instant,
+) -> Result<Vec<View>, Failure> {
     loop {
         let views = tenants.iter().zip(&indexes).map(|(it, indexes)| View::of(&it.router, indexes));
         let mut views = match try_join_all(Vec::from_iter(views)).await {
@@ -208,7 +211,9 @@ async fn wait_applied(
 ) -> Result<(), Failure> {
     for (source, indexes) in tenants.iter().zip(indexes) {
         for (partition, index) in (0..).map(Partition).zip(indexes) {
-            if let Some(group) = source.router.groups.steady(partition) && !group.wait_applied(*index, until).await {
+            if let Some(group) = source.router.groups.steady(partition)
+                && !group.wait_applied(*index, until).await
+            {
                 return Err(unavailable(
                     "this node is too far behind for a backup; ask another one",
                 ));

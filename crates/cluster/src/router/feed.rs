@@ -3,7 +3,6 @@
 //! After a first look at the leader, a reader waits for entries that a replica applies: that of this
 //! node if it has one.
 
-
 use std::time::Duration;
 
 use actors::request::Failure;
@@ -12,7 +11,6 @@ use tokio::time::Instant;
 
 use super::Router;
 use super::holders::ReplicaAsk;
-
 
 use reads::queries::{Found, Read, ReadAnswer, ReadFeed};
 use reads::request::{Consistency, Freshness, rejected};
@@ -32,7 +30,9 @@ impl Router {
         mut freshness: Freshness,
     ) -> Result<ReadAnswer, Failure> {
         let partition = query.partition;
-        if partition.0 >= self.partitions() && partition.0 >= self.newest_layout().await?.partitions() {
+        if partition.0 >= self.partitions()
+            && partition.0 >= self.newest_layout().await?.partitions()
+        {
             let last = self.partitions().saturating_sub(1);
             let message = format!("there is no partition {partition}; send 0 to {last}");
             return Err(Failure::Invalid { message });

@@ -22,29 +22,31 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Longest wait until a step is committed. After that the group is looked at again.
 const STEP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Says whether all tenants that were created by a command are in line with a roster.
+/// Says whether all tenants that were created by a command are in line with a roster, and at rest.
 pub type CreatedAreDone = Box<dyn Fn(&Roster) -> bool + Send + Sync>;
 
 type Step = ChangeMembers<NodeId, Peer>;
 
-/// Follows for ever. Only the server itself has `created`.
-pub async fn follow_roster(router: Arc<Router>, created: Option<CreatedAreDone>) {
+/// Follows for ever.
+pub async fn follow_roster(router: Arc<Router>) {
     let (members, first) = (&router.links.members, &router.groups.first);
     loop {
         tokio::time::sleep(PAUSE).await;
         let committed = first.committed_members();
-        if created.is_some() {
+        if router.config.source.tenant.is_empty() {
             members.committed(committed.membership());
         }
         let (roster, mut led) = (members.roster(), router.groups.replicas());
         led.retain(|it| it.leader() == Some(members.node));
         join_all(led.iter().map(|group| router.step(group, &roster))).await;
         // If a step above has changed the members, the next look ends the change.
-        let may_end = roster.is_changing() && first.leader() == Some(members.node) && first.committed_members() == committed;
+        let may_end = roster.is_changing()
+            && first.leader() == Some(members.node)
+            && first.committed_members() == committed;
         let tenants = || router.tenants.get().into_iter().flatten().filter_map(Weak::upgrade);
         // This node does not see the groups of a tenant that it lacks.
         if may_end
-            && created.as_ref().is_some_and(|are_done| are_done(&roster))
+            && router.created_are_done.get().is_some_and(|are_done| are_done(&roster))
             && members.check_tenants().is_ok()
             && router.follows(&roster)
             && tenants().all(|it| it.follows(&roster))
@@ -67,14 +69,15 @@ impl Router {
         };
         let is_done = |(partition, seats): (Partition, &Seats)| match seats.wanted().is_empty() {
             true => self.groups.replica(partition).is_some_and(has_all),
-            false => seats.voter_sets().all(|it| it.is_subset(&goal)),
+            false => seats.all_sets().all(|it| !it.is_empty() && it.is_subset(&goal)),
         };
         !layout.is_adding() && (0..).map(Partition).zip(&layout.seats).all(is_done)
     }
 
     /// Takes the next step of a group that this node leads, if there is one.
     async fn step(&self, group: &Group, roster: &Roster) {
-        let (node, now, layout) = (self.config.node.id, group.committed_members(), self.groups.layout());
+        let (node, now, layout) =
+            (self.config.node.id, group.committed_members(), self.groups.layout());
         let is_known = group.partition.0 < layout.planned();
         if now.log_id().is_none() || revision_of(now.membership()) > roster.revision || !is_known {
             return;
@@ -85,7 +88,8 @@ impl Router {
             return;
         }
         // An older layout would take a move back.
-        let may_move = group.partition.0 > 0 && (layout.revision > 0 || group.nodes().0 != roster.ids());
+        let may_move =
+            group.partition.0 > 0 && (layout.revision > 0 || group.nodes().0 != roster.ids());
         if may_move && !self.newest_layout().await.is_ok_and(|it| it.revision == layout.revision) {
             return;
         }
@@ -103,7 +107,13 @@ impl Router {
         }
     }
 
-    fn choose(&self, group: &Group, now: &StoredMembership, roster: &Roster, layout: &Layout) -> Option<Step> {
+    fn choose(
+        &self,
+        group: &Group,
+        now: &StoredMembership,
+        roster: &Roster,
+        layout: &Layout,
+    ) -> Option<Step> {
         let (wanted, mut peers) = (wanted(group, roster, layout), roster.peers());
         let is_placed = !layout.of(group.partition).wanted().is_empty();
         // A new node must not copy what the next layout will not give it.
@@ -111,7 +121,9 @@ impl Router {
             return None;
         }
         peers.retain(|node, _| !is_placed || wanted.contains(node));
-        let works = |it| it == self.config.node.id || self.accounts.votes(it) && raft::is_close_behind(group, it);
+        let works = |it| {
+            it == self.config.node.id || self.accounts.votes(it) && raft::is_close_behind(group, it)
+        };
         // A node that stays may be dead: it gets its vote back when its replacement is called off.
         let may_lack = |it| match is_placed {
             true => now.membership().voter_ids().any(|voter| voter == it),
@@ -123,15 +135,22 @@ impl Router {
 
 /// The nodes that shall vote in a group.
 fn wanted(group: &Group, roster: &Roster, layout: &Layout) -> Nodes {
-    Some(layout.of(group.partition).wanted().clone()).filter(|it| !it.is_empty()).unwrap_or_else(|| roster.goal())
+    Some(layout.of(group.partition).wanted().clone())
+        .filter(|it| !it.is_empty())
+        .unwrap_or_else(|| roster.goal())
 }
 
 /// Writes a roster into a group whose members are `now`. New nodes become learners.
 ///
 /// # Errors
 /// A text that says why the roster may not be committed.
-pub(super) async fn copy_roster(group: &Group, now: &StoredMembership, roster: &Roster) -> Result<(), String> {
-    write(group, now, ChangeMembers::ReplaceAllNodes(with_voters(roster.peers(), now.membership()))).await
+pub(super) async fn copy_roster(
+    group: &Group,
+    now: &StoredMembership,
+    roster: &Roster,
+) -> Result<(), String> {
+    write(group, now, ChangeMembers::ReplaceAllNodes(with_voters(roster.peers(), now.membership())))
+        .await
 }
 
 async fn write(group: &Group, now: &StoredMembership, change: Step) -> Result<(), String> {

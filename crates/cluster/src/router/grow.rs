@@ -44,7 +44,8 @@ impl Router {
     /// Raises the number of partitions. Then waits until the new ones take instances, or `wait` is over.
     pub async fn add_partitions(&self, count: u16, wait: Duration) -> Result<(), Failure> {
         self.accounts.exchange().await;
-        let with_more = |now: &Layout| match now.planned() {
+        let with_more = |now: &Layout| {
+            match now.planned() {
             planned if planned == count => Ok(now.clone()),
             planned if planned > count => Err(not_possible(format!(
                 "there are {planned} partitions, and their number never falls; send the number that there shall be in all"
@@ -55,11 +56,16 @@ impl Router {
             _ => now.with_partitions(count, &self.circumstances()).ok_or_else(|| {
                 not_possible("too few nodes work to hold a new partition; start the others first".into())
             }),
+        }
         };
         self.order_layout(with_more, wait).await
     }
 
-    async fn order_layout(&self, change: impl Fn(&Layout) -> Result<Layout, Failure>, wait: Duration) -> Result<(), Failure> {
+    async fn order_layout(
+        &self,
+        change: impl Fn(&Layout) -> Result<Layout, Failure>,
+        wait: Duration,
+    ) -> Result<(), Failure> {
         loop {
             let now = self.newest_layout().await?;
             self.check_level()?;
@@ -73,9 +79,7 @@ impl Router {
             }
         }
         let until = Instant::now() + wait;
-        let tenants = self.founded_tenants();
-        let is_moving = || self.is_moving() || tenants.iter().any(|it| it.is_moving());
-        while is_moving() && Instant::now() < until && !self.draining.is_cancelled() {
+        while self.is_any_moving() && Instant::now() < until && !self.draining.is_cancelled() {
             sleep(PAUSE).await;
         }
         Ok(())
@@ -87,7 +91,9 @@ impl Router {
             return Ok(());
         }
         let level = GrowthChange::LEVEL;
-        Err(not_possible(format!("this needs level {level}; upgrade all nodes, and take upgrade.level_max away")))
+        Err(not_possible(format!(
+            "this needs level {level}; upgrade all nodes, and take upgrade.level_max away"
+        )))
     }
 
     /// On how many nodes a partition shall live; 0 for all.
@@ -95,8 +101,13 @@ impl Router {
         if let Some(server) = self.server.get().and_then(Weak::upgrade) {
             return server.replicas();
         }
-        let by_itself = || self.links.members.roster().spreads_by_itself() && self.check_level().is_ok();
-        self.groups.layout().replicas.or_else(|| by_itself().then_some(self.config.cluster.replicas)).unwrap_or(0)
+        let by_itself =
+            || self.links.members.roster().spreads_by_itself() && self.check_level().is_ok();
+        self.groups
+            .layout()
+            .replicas
+            .or_else(|| by_itself().then_some(self.config.cluster.replicas))
+            .unwrap_or(0)
     }
 
     /// True if this roster has more nodes than a partition needs.
@@ -109,17 +120,30 @@ impl Router {
     /// True while replicas move or partitions are added, or the next move is about to begin.
     pub fn is_moving(&self) -> bool {
         let layout = self.groups.layout();
-        let keeps = |it: &Arc<crate::raft::Group>| layout.of(it.partition).names(self.config.node.id);
+        let keeps =
+            |it: &Arc<crate::raft::Group>| layout.of(it.partition).names(self.config.node.id);
         layout.is_adding()
             || layout.seats.iter().any(|it| it.next.is_some())
             || self.planned(&layout, &BTreeSet::new()).seats != layout.seats
             || !self.groups.replicas().iter().all(keeps)
     }
 
+    /// The same for the other tenants too, if this is the server itself.
+    pub(super) fn is_any_moving(&self) -> bool {
+        self.is_moving()
+            || self.founded_tenants().iter().any(|it| it.is_moving())
+            || self
+                .created_are_done
+                .get()
+                .is_some_and(|are_done| !are_done(&self.links.members.roster()))
+    }
+
     /// A number by which tenants prefer different nodes. That of the server itself is 0.
     pub(super) fn offset(&self) -> usize {
-        let (name, server) = (&self.config.source.tenant, self.server.get().and_then(Weak::upgrade));
-        let configured = server.and_then(|it| it.config.tenants.iter().position(|it| it.source.tenant == *name));
+        let (name, server) =
+            (&self.config.source.tenant, self.server.get().and_then(Weak::upgrade));
+        let configured =
+            server.and_then(|it| it.config.tenants.iter().position(|it| it.source.tenant == *name));
         match configured {
             Some(at) => at + 1,
             None if name.is_empty() => 0,
@@ -192,7 +216,11 @@ impl Router {
             next.counts.push(layout.planned());
         } else if layout.is_adding() {
             for partition in (0..layout.partitions()).rev().map(Partition) {
-                self.ask_partition(partition, Ask::Growth(GrowthChange::Counts(layout.counts.clone()))).await?;
+                self.ask_partition(
+                    partition,
+                    Ask::Growth(GrowthChange::Counts(layout.counts.clone())),
+                )
+                .await?;
             }
             next.told = layout.counts.len();
             tracing::info!(event = "partitions_added", partitions = layout.partitions());
@@ -209,11 +237,17 @@ impl Router {
         let roster = self.links.members.roster();
         let moving = (0..).map(Partition).zip(&layout.seats).filter(|it| it.1.next.is_some());
         let asked = Vec::from_iter(moving.map(|(partition, seats)| {
-            let (wanted, is_placed, goal) = (seats.wanted(), !seats.wanted().is_empty(), roster.goal());
+            let (wanted, is_placed, goal) =
+                (seats.wanted(), !seats.wanted().is_empty(), roster.goal());
             async move {
-                let standing = GroupStanding::ask(&self.groups, &self.links, partition).await.ok()?;
+                let standing =
+                    GroupStanding::ask(&self.groups, &self.links, partition).await.ok()?;
                 let voters = standing.voters?;
-                let is_over = if is_placed { voters == *wanted && standing.members == voters } else { voters == goal };
+                let is_over = if is_placed {
+                    voters == *wanted && standing.members == voters
+                } else {
+                    voters == goal
+                };
                 is_over.then_some(partition)
             }
         }));
@@ -222,9 +256,14 @@ impl Router {
 
     /// Gives a new partition all definitions and the directory. What comes later is distributed to it as to all.
     async fn fill(&self, partition: Partition) -> Result<(), Failure> {
-        let (reader, until) = (self.groups.first.reader.clone(), Instant::now() + self.config.request_timeout());
+        let (reader, until) =
+            (self.groups.first.reader.clone(), Instant::now() + self.config.request_timeout());
+        // A deposed leader, or a new one that is behind, would send less than has been distributed.
+        self.groups.first.barrier.pass().await.map_err(unavailable)?;
         // It rises to the level of the others by itself, and then takes this record.
-        while let Err(failure) = self.ask_partition(partition, Ask::Growth(GrowthChange::Counts(Vec::new()))).await {
+        while let Err(failure) =
+            self.ask_partition(partition, Ask::Growth(GrowthChange::Counts(Vec::new()))).await
+        {
             if Instant::now() > until {
                 return Err(failure);
             }
@@ -235,11 +274,19 @@ impl Router {
             let mut files = BTreeMap::<_, Vec<_>>::new();
             page.into_iter().for_each(|row| files.entry(row.digest).or_default().push(row));
             for (digest, definitions) in files {
-                let file = reader.file(digest).map_err(unreadable)?.ok_or_else(|| unavailable("a file is missing"))?;
-                let deploy = Deploy { now: definitions[0].deployed_at, files: [(digest, file)].into(), definitions };
+                let file = reader
+                    .file(digest)
+                    .map_err(unreadable)?
+                    .ok_or_else(|| unavailable("a file is missing"))?;
+                let deploy = Deploy {
+                    now: definitions[0].deployed_at,
+                    files: [(digest, file)].into(),
+                    definitions,
+                };
                 self.ask_partition(partition, Ask::Install(Install::Definitions(deploy))).await?;
             }
-            page = reader.definitions(Some((&last.0, last.1)), PAGE_ROWS_MAX).map_err(unreadable)?;
+            page =
+                reader.definitions(Some((&last.0, last.1)), PAGE_ROWS_MAX).map_err(unreadable)?;
         }
         let pieces = tokio::task::spawn_blocking(move || reader.directory_pieces()).await;
         for piece in pieces.map_err(unreadable)?.map_err(unreadable)? {
@@ -256,7 +303,12 @@ fn log_moves(before: &Layout, after: &Layout) {
             tracing::info!(event = "partition_moved", partition, nodes = named(&new.now));
         }
         if let Some(to) = new.next.as_ref().filter(|_| old.next != new.next) {
-            tracing::info!(event = "partition_moves", partition, from = named(&new.now), to = named(to));
+            tracing::info!(
+                event = "partition_moves",
+                partition,
+                from = named(&new.now),
+                to = named(to)
+            );
         }
     }
 }

@@ -58,7 +58,8 @@ pub struct Entries {
 impl Router {
     /// A node that knows the leader of a partition of which this node has no steady replica.
     pub(super) fn any_holder(&self, partition: Partition) -> Option<NodeId> {
-        let holders = self.groups.steady(partition).is_none().then(|| self.groups.holders(partition))?;
+        let holders =
+            self.groups.steady(partition).is_none().then(|| self.groups.holders(partition))?;
         Some(holders[self.turn.fetch_add(1, Ordering::Relaxed).checked_rem(holders.len())?])
     }
 
@@ -72,7 +73,8 @@ impl Router {
     where
         F: Future<Output = Attempt<T>>,
     {
-        let (mut holders, leader) = (self.groups.holders(partition), self.groups.known(partition).get());
+        let (mut holders, leader) =
+            (self.groups.holders(partition), self.groups.known(partition).get());
         // The leader is the first to apply an entry.
         holders.sort_by_key(|it| (!self.accounts.reaches(*it), Some(*it) != leader));
         let mut failure = unavailable(format!("no node that holds partition {partition} answers"));
@@ -103,7 +105,8 @@ impl Router {
         ask: &ReplicaAsk,
         left: Duration,
     ) -> Attempt<T> {
-        let forwarded = self.forward(node, Kind::Replica, partition, tagged::encode(ask).into(), left);
+        let forwarded =
+            self.forward(node, Kind::Replica, partition, tagged::encode(ask).into(), left);
         answered(forwarded.await, |it| tagged::decode(it))
     }
 
@@ -114,7 +117,9 @@ impl Router {
             return Ok(self.groups.layout());
         }
         let (first, ask) = (Partition(0), &ReplicaAsk::Layout);
-        let attempt = |leader, left| self.at(first, leader, left, (Kind::Replica, ask), async || self.layout_here().await);
+        let attempt = |leader, left| {
+            self.at(first, leader, left, (Kind::Replica, ask), move || self.layout_here())
+        };
         let until = Instant::now() + self.config.request_timeout();
         self.groups.hear(&self.at_leader(first, until, true, attempt).await?);
         Ok(self.groups.layout())
@@ -130,11 +135,17 @@ impl Router {
 
     /// The entry of a partition at a committed index. The error is `Invalid` if no log has it any more.
     pub async fn log_point(&self, partition: Partition, index: u64) -> Result<LogPoint, Failure> {
-        self.own_or_other(partition, point_here(self, partition, index), &ReplicaAsk::Point(index)).await
+        self.own_or_other(partition, point_here(self, partition, index), &ReplicaAsk::Point(index))
+            .await
     }
 
     /// The same for the first entries after one index and up to a higher one.
-    pub async fn entries(&self, partition: Partition, after: u64, last: u64) -> Result<Entries, Failure> {
+    pub async fn entries(
+        &self,
+        partition: Partition,
+        after: u64,
+        last: u64,
+    ) -> Result<Entries, Failure> {
         let ask = ReplicaAsk::Entries(after, last);
         self.own_or_other(partition, entries_here(self, partition, after, last), &ask).await
     }
@@ -147,16 +158,24 @@ impl Router {
         ask: &ReplicaAsk,
     ) -> Result<T, Failure> {
         match own.await {
-            Err(_) if self.groups.layout().revision > 0 => Ok(self.ask_holder(partition, ask).await?.1),
+            Err(_) if self.groups.layout().revision > 0 => {
+                Ok(self.ask_holder(partition, ask).await?.1)
+            }
             own => own,
         }
     }
 
     /// The steady replica of a partition on this node, once it has applied an index.
-    pub(super) async fn reached(&self, partition: Partition, index: u64) -> Result<Arc<Group>, Failure> {
+    pub(super) async fn reached(
+        &self,
+        partition: Partition,
+        index: u64,
+    ) -> Result<Arc<Group>, Failure> {
         let group = self.groups.steady(partition).ok_or(Failure::NotLeader { leader: None })?;
         let has_it = group.wait_applied(index, Instant::now() + HOLDER_TIMEOUT / 2).await;
-        has_it.then_some(group).ok_or_else(|| unavailable(format!("this node is behind in partition {partition}")))
+        has_it
+            .then_some(group)
+            .ok_or_else(|| unavailable(format!("this node is behind in partition {partition}")))
     }
 
     /// Answers [`Kind::Replica`].
@@ -167,16 +186,26 @@ impl Router {
             ReplicaAsk::Applied(index, ms) => {
                 let group = self.groups.steady(partition).ok_or("the partition has moved")?;
                 let applied = group.wait_applied(index, Instant::now() + Duration::from_millis(ms));
-                encode_answer(&Ok(self.draining.run_until_cancelled(applied).await.ok_or("the node stops")?))
+                encode_answer(&Ok(self
+                    .draining
+                    .run_until_cancelled(applied)
+                    .await
+                    .ok_or("the node stops")?))
             }
             ReplicaAsk::Tasks(items, index) => {
                 let group = self.reached(partition, index).await;
-                let tasks = |it: Arc<Group>| self.reads.tasks_with_versions(items.iter().map(|item| (&it.reader, item)));
+                let tasks = |it: Arc<Group>| {
+                    self.reads.tasks_with_versions(items.iter().map(|item| (&it.reader, item)))
+                };
                 encode_answer(&group.and_then(tasks))
             }
-            ReplicaAsk::Changes(from, steps_max) => encode_answer(&self.changes_here(partition, from, steps_max).await),
+            ReplicaAsk::Changes(from, steps_max) => {
+                encode_answer(&self.changes_here(partition, from, steps_max).await)
+            }
             ReplicaAsk::Point(index) => encode_answer(&point_here(self, partition, index).await),
-            ReplicaAsk::Entries(after, last) => encode_answer(&entries_here(self, partition, after, last).await),
+            ReplicaAsk::Entries(after, last) => {
+                encode_answer(&entries_here(self, partition, after, last).await)
+            }
             ReplicaAsk::Lend(id, index) => encode_answer(&self.lend(id, partition, index).await),
             ReplicaAsk::Piece(id, by_keys) => {
                 let cutting = if by_keys { Cutting::ByKeys } else { Cutting::BySize };
@@ -191,7 +220,11 @@ fn purged(error: impl ToString) -> Failure {
     Failure::Invalid { message: error.to_string() }
 }
 
-async fn point_here(router: &Router, partition: Partition, index: u64) -> Result<LogPoint, Failure> {
+async fn point_here(
+    router: &Router,
+    partition: Partition,
+    index: u64,
+) -> Result<LogPoint, Failure> {
     let group = router.groups.steady(partition).ok_or(Failure::NotLeader { leader: None })?;
     if router.groups.layout().revision > 0 {
         router.reached(partition, index).await?;
@@ -199,9 +232,15 @@ async fn point_here(router: &Router, partition: Partition, index: u64) -> Result
     group.store.log_point(partition, index).await.map_err(purged)
 }
 
-async fn entries_here(router: &Router, partition: Partition, after: u64, last: u64) -> Result<Entries, Failure> {
+async fn entries_here(
+    router: &Router,
+    partition: Partition,
+    after: u64,
+    last: u64,
+) -> Result<Entries, Failure> {
     let group = router.reached(partition, last).await?;
-    let (stretch, mut written) = (group.store.stretch(partition, after, last).await.map_err(purged)?, Vec::new());
+    let (stretch, mut written) =
+        (group.store.stretch(partition, after, last).await.map_err(purged)?, Vec::new());
     stretch.write_to(&mut written).map_err(purged)?;
     let has_uploads = partition.0 == 0 && !router.config.files.s3_url.is_empty();
     let uploads = if has_uploads { stretch.uploads() } else { Vec::new() };

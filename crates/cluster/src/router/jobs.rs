@@ -233,7 +233,8 @@ impl Router {
     async fn await_offer(&self, job_type: &str, until: Instant) -> Option<Partition> {
         let all = self.groups.partitions();
         let count = all.clone().count();
-        let mut waits: FuturesUnordered<_> = all.map(|it| self.await_offer_of(it, job_type, until)).collect();
+        let mut waits: FuturesUnordered<_> =
+            all.map(|it| self.await_offer_of(it, job_type, until)).collect();
         let grown = async {
             while usize::from(self.partitions()) == count {
                 tokio::time::sleep(GROWTH_PAUSE).await;
@@ -255,7 +256,8 @@ impl Router {
     ) -> Option<Partition> {
         loop {
             let slice = (Instant::now() + WAIT_SLICE).min(until);
-            let is_offered = match (self.groups.led(partition), self.groups.known(partition).get()) {
+            let is_offered = match (self.groups.led(partition), self.groups.known(partition).get())
+            {
                 (Some(group), _) => offered_here(&group, job_type, slice).await,
                 (None, Some(node)) => self.offered_there(partition, node, job_type, slice).await,
                 (None, None) => {

@@ -68,7 +68,7 @@ impl Router {
     }
 
     async fn lead_at(&self, node: NodeId, ask: LeadAsk) -> Result<(), Failure> {
-        let here = async || self.lead_here(ask).await;
+        let here = move || self.lead_here(ask);
         match self.at(Partition(0), node, 2 * MOVE_TIMEOUT, (Kind::Lead, &ask), here).await {
             Attempt::Done(outcome) => outcome,
             Attempt::ElseWhere(_) => Err(not_possible(format!("node {node} can't be reached"))),
@@ -108,7 +108,12 @@ impl Router {
     }
 
     fn held(&self, partition: Partition) -> Result<Arc<Group>, Failure> {
-        let lacks = || not_possible(format!("node {} does not hold partition {partition}", self.config.node.id));
+        let lacks = || {
+            not_possible(format!(
+                "node {} does not hold partition {partition}",
+                self.config.node.id
+            ))
+        };
         self.groups.replica(partition).ok_or_else(lacks)
     }
 
@@ -136,19 +141,27 @@ impl Router {
 
     /// Says why this tenant can't do without this node. `heirs` names the nodes that may lead instead.
     async fn check_drain(&self, heirs: fn(&Accounts) -> Vec<NodeId>) -> Result<(), String> {
-        let applied = Vec::from_iter(self.groups.steady_replicas().iter().map(|it| (it.partition, it.applied_index())));
+        let applied = Vec::from_iter(
+            self.groups.steady_replicas().iter().map(|it| (it.partition, it.applied_index())),
+        );
         self.accounts.exchange().await;
         let (node, layout) = (self.config.node.id, self.groups.layout());
-        let goes_on = |set: &Nodes| 2 * set.iter().filter(|it| self.accounts.reaches(**it)).count() > set.len();
-        if !self.is_majority(self.accounts.reached().count()) || !layout.voter_sets_of(node).iter().all(goes_on) {
+        let goes_on = |set: &Nodes| {
+            2 * set.iter().filter(|it| self.accounts.reaches(**it)).count() > set.len()
+        };
+        if !self.is_majority(self.accounts.reached().count())
+            || !layout.voter_sets_of(node).iter().all(goes_on)
+        {
             return Err(format!("without node {node}, the nodes that answer are no majority"));
         }
         let others = heirs(&self.accounts);
         let sound = others.into_iter().filter(|it| self.accounts.harm(*it) == Harm::Sound);
-        let heard = Vec::from_iter(sound.filter_map(|it| Some((it, self.accounts.heard_from(it)?))));
+        let heard =
+            Vec::from_iter(sound.filter_map(|it| Some((it, self.accounts.heard_from(it)?))));
         for (number, own) in applied {
             let holders = heard.iter().filter(|it| layout.of(number).is_steady(it.0));
-            let mut reached = holders.filter_map(|it| it.1.account.partitions.get(usize::from(number.0)));
+            let mut reached =
+                holders.filter_map(|it| it.1.account.partitions.get(usize::from(number.0)));
             if !reached.any(|it| it.last_index + BEHIND_MAX >= own) {
                 return Err(format!(
                     "in partition {number}, every other node is drained, damaged or not in step"
@@ -219,7 +232,10 @@ impl Router {
             return self.groups.store().stop_as_damaged();
         }
         let differs = |node: NodeId| {
-            self.groups.replicas().iter().any(|it| it.findings.found().differing().any(|it| it == node))
+            self.groups
+                .replicas()
+                .iter()
+                .any(|it| it.findings.found().differing().any(|it| it == node))
         };
         let serves = |it: &NodeId| self.accounts.harm(*it) < Harm::Halted && !differs(*it);
         let others = Vec::from_iter(self.accounts.reached().filter(serves));

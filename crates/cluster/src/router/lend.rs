@@ -73,13 +73,24 @@ impl View {
     /// Freezes so many partitions as there are indexes. Other nodes first apply these.
     pub(super) async fn of(router: &Arc<Router>, indexes: &[u64]) -> Result<Self, Failure> {
         let all = (0..indexes.len() as u16).map(Partition);
-        let (here, there): (Vec<_>, Vec<_>) = all.partition(|it| router.groups.steady(*it).is_some());
-        let borrowed = there.iter().map(|it| Borrowed::ask(router, *it, indexes[usize::from(it.0)]));
-        let (borrowed, of_others): (Vec<_>, Vec<_>) = try_join_all(borrowed).await?.into_iter().unzip();
+        let (here, there): (Vec<_>, Vec<_>) =
+            all.partition(|it| router.groups.steady(*it).is_some());
+        let borrowed =
+            there.iter().map(|it| Borrowed::ask(router, *it, indexes[usize::from(it.0)]));
+        let (borrowed, of_others): (Vec<_>, Vec<_>) =
+            try_join_all(borrowed).await?.into_iter().unzip();
         let (own, of_own) = OwnRows::freeze(router.groups.store().clone(), here.clone()).await?;
-        let reached = BTreeMap::from_iter(here.into_iter().zip(of_own).chain(there.into_iter().zip(of_others)));
+        let reached = BTreeMap::from_iter(
+            here.into_iter().zip(of_own).chain(there.into_iter().zip(of_others)),
+        );
         let level = reached.values().map(|it| it.1).max().unwrap_or_default();
-        Ok(Self { points: reached.values().map(|it| it.0).collect(), at: Millis(0), level, own, borrowed })
+        Ok(Self {
+            points: reached.values().map(|it| it.0).collect(),
+            at: Millis(0),
+            level,
+            own,
+            borrowed,
+        })
     }
 
     /// The applied index of each partition.
@@ -106,7 +117,10 @@ impl View {
 }
 
 impl OwnRows {
-    async fn freeze(store: Arc<Store>, partitions: Vec<Partition>) -> Result<(Self, Vec<Reached>), Failure> {
+    async fn freeze(
+        store: Arc<Store>,
+        partitions: Vec<Partition>,
+    ) -> Result<(Self, Vec<Reached>), Failure> {
         let ((frozen, is_frozen), (reader, is_read)) = (oneshot::channel(), oneshot::channel());
         let hold = move || {
             let rows = store.freeze();
@@ -123,12 +137,18 @@ impl OwnRows {
     }
 }
 
-fn read(rows: &Frozen<'_>, partitions: &[Partition], cutting: Cutting, to: &mpsc::Sender<io::Result<Content>>) {
+fn read(
+    rows: &Frozen<'_>,
+    partitions: &[Partition],
+    cutting: Cutting,
+    to: &mpsc::Sender<io::Result<Content>>,
+) {
     // Commands get the processor first. On Linux this changes only this thread. It works without, too.
     #[cfg(target_os = "linux")]
     let _ = rustix::process::nice(10);
     let pieces = partitions.iter().flat_map(|partition| {
-        rows.cut_pieces(*partition, cutting).map(|piece| piece.map(|it| Content::Rows(*partition, it)))
+        rows.cut_pieces(*partition, cutting)
+            .map(|piece| piece.map(|it| Content::Rows(*partition, it)))
     });
     let uploads = || rows.uploads_in_bucket().map(Content::Uploads).map_err(io::Error::from);
     for content in pieces.chain(std::iter::once_with(uploads)) {
@@ -139,10 +159,15 @@ fn read(rows: &Frozen<'_>, partitions: &[Partition], cutting: Cutting, to: &mpsc
 }
 
 impl Borrowed {
-    async fn ask(router: &Arc<Router>, partition: Partition, index: u64) -> Result<(Self, Reached), Failure> {
+    async fn ask(
+        router: &Arc<Router>,
+        partition: Partition,
+        index: u64,
+    ) -> Result<(Self, Reached), Failure> {
         let (id, returned) = (Uuid::new_v4(), CancellationToken::new());
         let (node, reached) = router.ask_holder(partition, &ReplicaAsk::Lend(id, index)).await?;
-        let (own, from, _returns) = (router.clone(), (node, partition), returned.clone().drop_guard());
+        let (own, from, _returns) =
+            (router.clone(), (node, partition), returned.clone().drop_guard());
         tokio::spawn(async move {
             loop {
                 let goes_on = returned.run_until_cancelled(sleep(KEEP_PAUSE)).await.is_some();
@@ -157,17 +182,25 @@ impl Borrowed {
 
     /// None after the last one.
     async fn piece(&self, cutting: Cutting) -> io::Result<Option<Content>> {
-        let ((node, partition), ask) = (self.from, ReplicaAsk::Piece(self.id, cutting == Cutting::ByKeys));
+        let ((node, partition), ask) =
+            (self.from, ReplicaAsk::Piece(self.id, cutting == Cutting::ByKeys));
         match self.router.ask_replica::<Option<Bytes>>(self.from, &ask, SILENCE_MAX).await {
             Attempt::Done(Ok(piece)) => Ok(piece.map(|it| Content::Rows(partition, it.into()))),
-            _ => Err(io::Error::other(format!("node {node} has stopped sending partition {partition}"))),
+            _ => Err(io::Error::other(format!(
+                "node {node} has stopped sending partition {partition}"
+            ))),
         }
     }
 }
 
 impl Router {
     /// Freezes a replica for another node, if it would do for a backup of this one.
-    pub(super) async fn lend(&self, id: Uuid, partition: Partition, index: u64) -> Result<Reached, Failure> {
+    pub(super) async fn lend(
+        &self,
+        id: Uuid,
+        partition: Partition,
+        index: u64,
+    ) -> Result<Reached, Failure> {
         let group = self.reached(partition, index).await?;
         if group.harm() > Harm::Sound || !sameness::is_agreed(self, &group) {
             return Err(unavailable("its replica is damaged, or no majority has agreed with it"));

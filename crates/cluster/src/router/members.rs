@@ -28,8 +28,8 @@ impl Router {
     pub async fn change_members(&self, change: &Change, wait: Duration) -> Result<(), Failure> {
         self.check_is_server()?;
         let attempt = |leader, left| {
-            self.at(Partition(0), leader, left, (Kind::Members, change), async move || {
-                self.change_members_here(change).await
+            self.at(Partition(0), leader, left, (Kind::Members, change), move || {
+                self.change_members_here(change)
             })
         };
         let until = Instant::now() + self.config.request_timeout();
@@ -61,8 +61,8 @@ impl Router {
         }
         let moved = &(node, address.to_owned());
         let attempt = |leader, left| {
-            self.at(Partition(0), leader, left, (Kind::Move, moved), async move || {
-                self.move_node_here(moved).await
+            self.at(Partition(0), leader, left, (Kind::Move, moved), move || {
+                self.move_node_here(moved)
             })
         };
         let until = Instant::now() + self.config.request_timeout();
@@ -153,8 +153,12 @@ impl Router {
         };
         now.removed.contains(&self.config.node.id)
             || !begun.ids().into_iter().any(is_under_way)
-                && self.groups.steady_replicas().iter().all(|it| revision_of(it.committed_members().membership()) >= last)
-                && !self.is_moving()
+                && self
+                    .groups
+                    .steady_replicas()
+                    .iter()
+                    .all(|it| revision_of(it.committed_members().membership()) >= last)
+                && !self.is_any_moving()
     }
 
     /// Begins a change if this node leads. Returns the roster that has it.
@@ -208,9 +212,13 @@ impl Router {
         }
         let layout = self.groups.layout();
         let leaving = next.ids().into_iter().filter(|it| !goal.contains(it));
-        let is_stuck = |set: &Nodes| 2 * set.iter().filter(|it| self.accounts.votes(**it)).count() <= set.len();
+        let is_stuck = |set: &Nodes| {
+            2 * set.iter().filter(|it| self.accounts.votes(**it)).count() <= set.len()
+        };
         if let Some(set) = leaving.flat_map(|it| layout.voter_sets_of(it)).find(is_stuck) {
-            return Err(format!("a partition lives on the nodes {set:?}, and too few of them work to move it; start them first"));
+            return Err(format!(
+                "a partition lives on the nodes {set:?}, and too few of them work to move it; start them first"
+            ));
         }
         let works = |it: NodeId| next.part_of(it) == Some(Part::Joins) || self.accounts.votes(it);
         let missing = Vec::from_iter(goal.iter().copied().filter(|it| !works(*it)));

@@ -7,6 +7,7 @@
 
 mod changes;
 pub mod cut;
+mod created;
 mod feed;
 mod grow;
 mod holders;
@@ -23,21 +24,24 @@ mod status;
 mod storage;
 
 pub use changes::Looks;
-pub use lend::{Content, View};
+pub use created::CreatedTenants;
 pub use cut::{LogCut, Source, cut, cut_of_logs, unavailable};
 pub use follow_roster::{CreatedAreDone, follow_roster};
 pub use holders::Entries;
 pub use lead::LeadAsk;
+pub use lend::{Content, View};
 pub use pause::{BackupAsk, Pause};
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use actors::request::{
+    Answer, AnswerBody, Ask, DirectoryAsk, Failure, Install, MailAsk, Start, home_of,
+};
 use actors::{SpanCause, partition_of};
-use actors::request::{Answer, AnswerBody, Ask, DirectoryAsk, Failure, Install, MailAsk, Start, home_of};
 use engine::Partition;
-use futures::future::try_join_all;
+use futures::future::{BoxFuture, try_join_all};
 use opentelemetry::trace::SpanKind;
 use raft_store::NodeId;
 use serde::Serialize;
@@ -76,6 +80,8 @@ pub struct Router {
     pub tenants: OnceLock<Vec<Weak<Self>>>,
     /// The router of the server itself. Only those of the other tenants have it.
     pub server: OnceLock<Weak<Self>>,
+    /// Only the router of the server itself has it.
+    pub created_are_done: OnceLock<CreatedAreDone>,
     pub pause: Arc<Pause>,
     loans: Arc<lend::Loans>,
     turn: AtomicUsize,
@@ -102,7 +108,9 @@ fn is_bulky(ask: &Ask) -> bool {
 /// True if a repeat can't carry out the request twice.
 fn is_idempotent(ask: &Ask) -> bool {
     match ask {
-        Ask::Start(start) | Ask::StartAt(_, start) => start.business_key.is_some() || start.request_id.is_some(),
+        Ask::Start(start) | Ask::StartAt(_, start) => {
+            start.business_key.is_some() || start.request_id.is_some()
+        }
         Ask::Command { request_id, .. } => request_id.is_some(),
         Ask::Install(_) | Ask::Deploy { .. } | Ask::Directory(_) | Ask::CorrelateTo(_) => true,
         Ask::Mail(MailAsk::Publish(publish)) => publish.request_id.is_some(),
@@ -114,7 +122,9 @@ fn is_idempotent(ask: &Ask) -> bool {
             | MailAsk::Arrive(..)
             | MailAsk::Signal { .. },
         ) => true,
-        Ask::Growth(_) | Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
+        Ask::Growth(_) | Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => {
+            true
+        }
         Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } | Ask::Import(_) => true,
         // A repeat only leaves a gap.
         Ask::Number(_) => true,
@@ -143,6 +153,7 @@ impl Router {
             greeters: OnceLock::new(),
             tenants: OnceLock::new(),
             server: OnceLock::new(),
+            created_are_done: OnceLock::new(),
             pause: Arc::default(),
             loans: Arc::default(),
             turn: AtomicUsize::new(0),
@@ -231,14 +242,16 @@ impl Router {
         let token = start.ack_token.as_deref().filter(|_| start.business_key.is_none());
         let warned = token.and_then(engine::instance_of_token).map(|it| it.partition());
         let home = warned.or_else(|| start.home(self.config.cluster.partitions));
-        let (mut partition, mut ask) = (home.unwrap_or_else(|| self.any_partition()), Ask::Start(start));
+        let (mut partition, mut ask) =
+            (home.unwrap_or_else(|| self.any_partition()), Ask::Start(start));
         let until = Instant::now() + self.config.request_timeout();
         loop {
             let answer = self.ask_until(partition, &ask, until).await?;
             (partition, ask) = match (&answer.body, ask) {
-                (AnswerBody::NextHome { partition, home }, Ask::Start(start) | Ask::StartAt(_, start)) => {
-                    (*partition, Ask::StartAt(*home, start))
-                }
+                (
+                    AnswerBody::NextHome { partition, home },
+                    Ask::Start(start) | Ask::StartAt(_, start),
+                ) => (*partition, Ask::StartAt(*home, start)),
                 _ => return Ok((partition, answer)),
             };
         }
@@ -246,7 +259,8 @@ impl Router {
 
     /// The partition for a start without a name. One that this node leads is preferred.
     fn any_partition(&self) -> Partition {
-        let (turn, count) = (self.turn.fetch_add(1, Ordering::Relaxed), usize::from(self.partitions()));
+        let (turn, count) =
+            (self.turn.fetch_add(1, Ordering::Relaxed), usize::from(self.partitions()));
         let mut all = (0..count).map(|step| Partition(((turn + step) % count) as u16));
         let here = all.find(|it| self.groups.led(*it).is_some());
         here.unwrap_or(Partition((turn % count) as u16))
@@ -261,13 +275,16 @@ impl Router {
         }
         Err(Failure::NotFound {
             code: "INSTANCE_NOT_FOUND".into(),
-            message: format!("the key or position is not of this cluster: there is no partition {partition}"),
+            message: format!(
+                "the key or position is not of this cluster: there is no partition {partition}"
+            ),
         })
     }
 
     /// The replica of a partition on this node. Without one, the refusal names the leader.
     fn replica(&self, partition: Partition) -> Result<Arc<Group>, Failure> {
-        let elsewhere = || Failure::NotLeader { leader: self.groups.told(partition).map(|it| it.0) };
+        let elsewhere =
+            || Failure::NotLeader { leader: self.groups.told(partition).map(|it| it.0) };
         self.groups.replica(partition).ok_or_else(elsewhere)
     }
 
@@ -293,8 +310,8 @@ impl Router {
         until: Instant,
     ) -> Result<Answer, Failure> {
         let attempt = |leader, left| {
-            self.at(partition, leader, left, (Kind::Ask, ask), async move || {
-                self.ask_here(partition, ask.clone()).await
+            self.at(partition, leader, left, (Kind::Ask, ask), move || {
+                self.ask_here(partition, ask.clone())
             })
         };
         self.check_partition(partition).await?;
@@ -331,11 +348,14 @@ impl Router {
                 Some(leader) => attempt(leader, left).await,
                 None => Attempt::ElseWhere(None),
             };
-            self.groups.suppose(partition, match &tried {
-                Attempt::Done(_) => target,
-                Attempt::ElseWhere(other) => *other,
-                Attempt::Unknown(_) => None,
-            });
+            self.groups.suppose(
+                partition,
+                match &tried {
+                    Attempt::Done(_) => target,
+                    Attempt::ElseWhere(other) => *other,
+                    Attempt::Unknown(_) => None,
+                },
+            );
             match tried {
                 // That refusal would say that nothing was done.
                 Attempt::Done(Err(Failure::Overloaded { .. })) if unknown.is_some() => {
@@ -361,17 +381,26 @@ impl Router {
     }
 
     /// Tries one leader: this node carries the request out as `here`, another one gets `call`.
-    async fn at<T: DeserializeOwned>(
-        &self, partition: Partition, leader: NodeId, left: Duration,
+    fn at<
+        's,
+        T: DeserializeOwned + Send + 's,
+        F: Future<Output = Result<T, Failure>> + Send + 's,
+    >(
+        &'s self,
+        partition: Partition,
+        leader: NodeId,
+        left: Duration,
         call: (Kind, &impl Serialize),
-        here: impl AsyncFnOnce() -> Result<T, Failure>,
-    ) -> Attempt<T> {
+        here: impl FnOnce() -> F,
+    ) -> BoxFuture<'s, Attempt<T>> {
         if leader == self.config.node.id {
-            return attempt_here(left, Box::pin(here())).await;
+            return Box::pin(attempt_here(left, here()));
         }
-        let payload = tagged::encode(call.1).into();
-        answered(self.forward(leader, call.0, partition, payload, left).await, |it| {
-            tagged::decode(it)
+        let (kind, payload) = (call.0, tagged::encode(call.1).into());
+        Box::pin(async move {
+            answered(self.forward(leader, kind, partition, payload, left).await, |it| {
+                tagged::decode(it)
+            })
         })
     }
 
@@ -482,6 +511,8 @@ fn timed_out(partition: Partition, unknown: Option<String>) -> String {
 
 #[cfg(test)]
 mod tests {
+    use uuid::Uuid;
+
     use super::*;
 
     #[test]

@@ -17,7 +17,6 @@ use tokio_util::sync::CancellationToken;
 use super::Router;
 use crate::peer::Kind;
 
-
 /// What a node that takes a backup asks of a node.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub enum BackupAsk {
@@ -59,23 +58,31 @@ impl Router {
     }
 
     async fn tell(&self, node: NodeId, ask: BackupAsk, left: Duration) {
-        let here = async move || self.backup_here(Partition(0), ask).await;
+        let here = move || self.backup_here(Partition(0), ask);
         self.at(Partition(0), node, left, (Kind::Backup, &ask), here).await;
     }
 
     /// An index that covers everything which the partition had committed when this was called.
-    pub(crate) async fn committed(&self, partition: Partition, until: Instant) -> Result<u64, Failure> {
+    pub(crate) async fn committed(
+        &self,
+        partition: Partition,
+        until: Instant,
+    ) -> Result<u64, Failure> {
         let ask = &BackupAsk::Committed;
         let attempt = |leader, left| {
-            self.at(partition, leader, left, (Kind::Backup, ask), async move || {
-                self.backup_here(partition, *ask).await
+            self.at(partition, leader, left, (Kind::Backup, ask), move || {
+                self.backup_here(partition, *ask)
             })
         };
         self.at_leader(partition, until, true, attempt).await
     }
 
     /// Answers with an index of the group that is committed.
-    pub(super) async fn backup_here(&self, partition: Partition, ask: BackupAsk) -> Result<u64, Failure> {
+    pub(super) async fn backup_here(
+        &self,
+        partition: Partition,
+        ask: BackupAsk,
+    ) -> Result<u64, Failure> {
         let group = self.replica(partition)?;
         let until = match ask {
             BackupAsk::Pause(ms) => Some(Instant::now() + Duration::from_millis(ms.into())),

@@ -186,7 +186,9 @@ impl Router {
         // A leader may know a definition that this node has not applied yet.
         let until = Instant::now() + self.config.request_timeout();
         let listed = positions.iter().find(|it| it.0 == first.partition).map_or(0, |it| it.1);
-        if first.wait_applied(listed, until).await && let Ok(tasks) = tasks() {
+        if first.wait_applied(listed, until).await
+            && let Ok(tasks) = tasks()
+        {
             return Ok(tasks);
         }
         first.wait_applied(self.committed(first.partition, until).await?, until).await;
@@ -200,19 +202,29 @@ impl Router {
         positions: &[(Partition, u64)],
     ) -> Result<Vec<v1::Task>, Failure> {
         let until = Instant::now() + self.config.request_timeout();
-        let of_partition = async |&(partition, position): &(Partition, u64)| {
-            let own = items.iter().filter(|it| it.key.partition() == partition);
+        let of_partition = |(partition, position): (Partition, u64)| async move {
+            let own = Vec::from_iter(items.iter().filter(|it| it.key.partition() == partition));
             match self.groups.steady(partition) {
-                _ if own.clone().next().is_none() => Ok(Vec::new()),
+                _ if own.is_empty() => Ok(Vec::new()),
                 Some(group) if group.wait_applied(position, until).await => {
-                    self.reads.tasks_with_versions(own.map(|it| (&group.reader, it)))
+                    self.reads.tasks_with_versions(own.into_iter().map(|it| (&group.reader, it)))
                 }
-                Some(_) => Err(unavailable(format!("this node is behind in partition {partition}; try again"))),
-                None => Ok(self.ask_holder(partition, &ReplicaAsk::Tasks(own.cloned().collect(), position)).await?.1),
+                Some(_) => Err(unavailable(format!(
+                    "this node is behind in partition {partition}; try again"
+                ))),
+                None => Ok(self
+                    .ask_holder(
+                        partition,
+                        &ReplicaAsk::Tasks(own.into_iter().cloned().collect(), position),
+                    )
+                    .await?
+                    .1),
             }
         };
-        let found = try_join_all(Vec::from_iter(positions.iter().map(of_partition))).await?;
-        let mut found = HashMap::<_, _>::from_iter(found.into_iter().flatten().map(|it| (it.key.clone(), it)));
+        let found =
+            try_join_all(Vec::from_iter(positions.iter().copied().map(of_partition))).await?;
+        let mut found =
+            HashMap::<_, _>::from_iter(found.into_iter().flatten().map(|it| (it.key.clone(), it)));
         Ok(items.iter().filter_map(|it| found.remove(&reads::convert::key(it.key))).collect())
     }
 
@@ -228,7 +240,9 @@ impl Router {
             let forwarded = self.forward(node, Kind::Read, partition, payload, left).await;
             answered(forwarded, |bytes| read.query.decode_answer(bytes))
         };
-        if read.freshness.consistency == Consistency::Stale || planted::is(planted::Bug::StaleLocalRead) {
+        if read.freshness.consistency == Consistency::Stale
+            || planted::is(planted::Bug::StaleLocalRead)
+        {
             if let Some(group) = self.groups.steady(partition) {
                 return self.read_stale(&group, read, until).await;
             }
@@ -246,7 +260,12 @@ impl Router {
     }
 
     /// Answers the read of another node.
-    pub(super) async fn serve_read(&self, partition: Partition, read: &Read, left: Duration) -> Result<PartFound, Failure> {
+    pub(super) async fn serve_read(
+        &self,
+        partition: Partition,
+        read: &Read,
+        left: Duration,
+    ) -> Result<PartFound, Failure> {
         if read.freshness.consistency == Consistency::Linearizable {
             return self.read_here(partition, read).await;
         }

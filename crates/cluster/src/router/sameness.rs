@@ -35,11 +35,11 @@ pub async fn run(router: Arc<Router>) {
 
 /// True if a majority had the rows of this replica, when they were last compared.
 pub(super) fn is_agreed(router: &Router, group: &Group) -> bool {
-        let (voters, found) = (group.nodes().1, group.findings.found());
-        let agrees = |it: &&NodeId| {
-            **it == router.config.node.id || found.compared.get(it).is_some_and(|it| it.1)
-        };
-        !found.is_disputed && 2 * voters.iter().filter(agrees).count() > voters.len()
+    let (voters, found) = (group.nodes().1, group.findings.found());
+    let agrees = |it: &&NodeId| {
+        **it == router.config.node.id || found.compared.get(it).is_some_and(|it| it.1)
+    };
+    !found.is_disputed && 2 * voters.iter().filter(agrees).count() > voters.len()
 }
 
 async fn judge(router: &Router, group: &Group, mut others: BTreeMap<NodeId, Checksums>) {

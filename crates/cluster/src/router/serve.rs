@@ -37,12 +37,18 @@ impl Router {
         if partition.0 >= Partition::COUNT_MAX {
             return Err(format!("PEER_PROTOCOL: there is no partition {partition}"));
         }
-        let group = || self.groups.replica(partition).ok_or_else(|| format!("this node does not hold partition {partition}"));
+        let group = || {
+            self.groups
+                .replica(partition)
+                .ok_or_else(|| format!("this node does not hold partition {partition}"))
+        };
         match call.kind {
             Kind::Ask => Ok(answer(&call, |ask| self.ask_here(partition, ask)).await),
             Kind::Replica => Box::pin(self.serve_replica(&call)).await.map(Bytes::from),
             Kind::Read => Ok(Bytes::from(match Read::decode(&call.payload) {
-                Ok(read) => read.query.encode_answer(self.serve_read(partition, &read, call.timeout).await),
+                Ok(read) => {
+                    read.query.encode_answer(self.serve_read(partition, &read, call.timeout).await)
+                }
                 Err(refusal) => tagged::encode_failure(&refusal),
             })),
             Kind::Backup => Ok(answer(&call, |ask| self.backup_here(partition, ask)).await),

@@ -26,12 +26,17 @@ impl Router {
             self.node_status(*node, addresses.remove(node).unwrap_or_default(), it.part)
         });
         let layout = self.groups.refresh();
-        v1::GetStatusReply { node_id: self.config.node.id,
+        v1::GetStatusReply {
+            node_id: self.config.node.id,
             version: env!("CARGO_PKG_VERSION").into(),
             nodes: nodes.collect(),
-            partitions: self.groups.partitions().map(|it| self.partition_status(it, &layout)).collect(),
+            partitions: self
+                .groups
+                .partitions()
+                .map(|it| self.partition_status(it, &layout))
+                .collect(),
             replicas: Some(self.replicas().into()).filter(|it| *it > 0),
-            moving: self.is_moving() || self.founded_tenants().iter().any(|it| it.is_moving()),
+            moving: self.is_any_moving(),
             adding_up_to: layout.is_adding().then(|| layout.planned().into()),
         }
     }
@@ -55,7 +60,9 @@ impl Router {
                 node_id,
                 voter: all_if_none(&seats.now).contains(&node_id),
                 applied_index,
-                lag_entries: at_leader.zip(applied_index).map(|it| it.0.last_index.saturating_sub(it.1)),
+                lag_entries: at_leader
+                    .zip(applied_index)
+                    .map(|it| it.0.last_index.saturating_sub(it.1)),
                 ..Default::default()
             }
         });
@@ -120,7 +127,10 @@ impl Router {
         };
         let reached = |node: NodeId| match node == self.config.node.id {
             true => Some(own),
-            false => self.accounts.heard_from(node).and_then(|heard| of_partition(&heard, group.partition)),
+            false => self
+                .accounts
+                .heard_from(node)
+                .and_then(|heard| of_partition(&heard, group.partition)),
         };
         let leader = now.current_leader.and_then(reached);
         let replicas = members.nodes().map(|(node, _)| {

@@ -112,7 +112,11 @@ impl Reading<'_> {
             let Some(root) = root else { return Ok(None) };
             let members = self.members(root)?;
             if self.is_at_rest(&members)? {
-                return self.line_of(members, wanted.partitions).map(Some);
+                // In a cluster that has grown, no one number leads from a business key to its partition.
+                let has_grown = !self.reader.partition_counts().map_err(unreadable)?.is_empty();
+                return self
+                    .line_of(members, if has_grown { 0 } else { wanted.partitions })
+                    .map(Some);
             }
         }
         let message = format!("instance {key} or one that it has called keeps changing; try again");

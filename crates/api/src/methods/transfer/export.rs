@@ -51,7 +51,7 @@ pub(crate) async fn export(
     let instance = instance.transpose()?;
     let wanted = ReadFamilies {
         partition: instance.map_or(Partition(0), Key::partition),
-        partitions: api.local()?.router.partitions(),
+        partitions: api.local()?.router.newest_layout().await?.partitions(),
         after: None,
         instance,
         definition: check::optional_id("definition_key", request.definition_key)?,
@@ -150,7 +150,7 @@ async fn own_rows(
     look: impl FnOnce(&StateReader) -> Result<Page, raft_store::ReadError> + Send + 'static,
 ) -> Answered<Page> {
     stored_directory(api).await?;
-    let reader = api.local()?.router.groups[0].reader.clone();
+    let reader = api.local()?.router.groups.first.reader.clone();
     aside(move || Ok(look(&reader).map_err(unreadable)?)).await
 }
 

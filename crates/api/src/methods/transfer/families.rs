@@ -7,8 +7,8 @@ use actors::import::{
     ArrivedInstance, FamiliesAsk, FamilyArrival, ImportAsk, Surroundings, key_changed,
     shared_business_key,
 };
+use actors::partition_of;
 use actors::request::{AnswerBody, Ask};
-use cluster::router::partition_of;
 use engine::{Current, Key, Limits, Partition, WaitsFor, Warning};
 use futures::future::join_all;
 use proto::v1::{self, ImportState};
@@ -30,19 +30,24 @@ pub(super) async fn take(import: &mut Import, lines: Pending<'_, Family>) -> Ans
     if lines.is_empty() {
         return Ok(());
     }
+    let router = &import.api.local()?.router;
+    let partitions = router.config.cluster.partitions;
+    let has_grown = router.newest_layout().await?.planned() > partitions;
     let sought = |family: &Family| SoughtInstance {
         id: family.arriving.id.clone(),
         definition: family.definition.clone(),
-        business_key: family.business_key.clone().filter(|_| import.is_dry_run),
+        business_key: family.business_key.clone().filter(|_| import.is_dry_run || has_grown),
         own: family.own.as_ref().map(|it| (it.key, it.started_at)),
     };
     let sought = lines.iter().map(|it| sought(&it.1)).collect();
     let mut found = import.api.find(FindArrived { source: import.source.clone(), sought }).await?;
-    let partitions = import.api.local()?.router.partitions();
+
     let mut open: BTreeMap<Partition, Pending<'_, Family>> = BTreeMap::new();
     for (place, (result, family)) in lines.into_iter().enumerate() {
         let found = found.remove(&place).unwrap_or_default();
-        let mut partition = home(&import.source, &family, partitions);
+        // A business key may have gone on to a later home, and must not be given a second time.
+        let holder = found.holder.filter(|_| has_grown).map(|it| it.partition());
+        let mut partition = holder.unwrap_or_else(|| home(&import.source, &family, partitions));
         if let Some(first) = found.imported {
             let is_same = first.digest == family.arriving.digest;
             before(result, Some(first.instance), is_same);
@@ -132,7 +137,7 @@ async fn try_out(import: &mut Import, lines: Pending<'_, Family>) -> Answered<()
     let (local, now) = (import.api.local()?, import.api.now()?);
     let (router, outside) = (local.router.clone(), local.outside.clone());
     let all = aside(move || {
-        let (store, limits) = (GroupStore(router.groups[0].reader.clone()), Limits::default());
+        let (store, limits) = (GroupStore(router.groups.first.reader.clone()), Limits::default());
         let stored = Deployed::new(&store, &router.reads.models).beside(&*outside);
         Ok(Surroundings::new(stored, &asked, now, &limits).dry_run(files, directory)?)
     });

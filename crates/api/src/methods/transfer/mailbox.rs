@@ -105,11 +105,14 @@ pub(super) async fn export(
         let all = page.requests.into_iter();
         let requests =
             all.map(|(id, digest, it)| (id, digest, BASE64_STANDARD.encode(it))).collect();
-        let (partition, partitions) = (partition.0, router.partitions());
+        // In a cluster that has grown, no one number leads from a request id to its partition.
+        let partitions =
+            Some(router.partitions()).filter(|it| *it == router.config.cluster.partitions);
+        let (partition, partitions) = (partition.0, partitions.unwrap_or(0));
         lines.push(MailLine::Requests { of, partition, partitions, requests });
     }
     for ScheduleRow { definition, version, timers } in page.timers {
-        let reader = &router.groups[0].reader;
+        let reader = &router.groups.first.reader;
         if !reader
             .definition(&definition, version)
             .map_err(unreadable)?
@@ -217,7 +220,7 @@ async fn switch_on(api: &Api, id: Uuid, row: &ScheduleRow) -> Answered<()> {
 
 /// What a line brings to which partition. None if it has no place here.
 fn arrival(import: &Import, line: MailLine) -> Answered<Option<(Partition, MailArrival)>> {
-    let (source, here) = (&import.source, import.api.local()?.router.partitions());
+    let (source, here) = (&import.source, import.api.local()?.router.config.cluster.partitions);
     let id = |name: Value| {
         Uuid::new_v5(&Uuid::NAMESPACE_OID, json!([source, name]).to_string().as_bytes())
     };
