@@ -1,4 +1,4 @@
-// The page of the cluster, while three real nodes are drained, killed and started.
+// The page of the cluster, while real nodes are drained, killed and started.
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
@@ -69,4 +69,51 @@ test('the page says what works, moves leaders, and keeps its last picture', asyn
   await Promise.all([first, second, third].map(it => it.start()));
   await sees(page, 'Any one node may fail or restart');
   await sees(log, 'Node 3 answers again');
+});
+
+test('the page shows where partitions live, and judges each by its own nodes', async t => {
+  const nodes = await cluster(5, { zones: ['a', 'b', 'c', 'a', 'b'] });
+  const [first] = nodes;
+  const status = await until('the replicas are spread', async () => {
+    const status = await first.get('/v1/cluster/status');
+    return status.replicas && !status.moving && status.partitions.every(it => it.leader) && status;
+  });
+  const page = await first.open(t, '/cluster', { user: 'root' });
+  const cells = name => page.getByRole('button', { name });
+  await sees(page, '3 replicas, partition 0 on all nodes');
+  await sees(page, /^Any one node may fail or restart/);
+  await sees(page.getByRole('columnheader', { name: 'Node 3' }), 'zone c');
+  assert.equal(await cells('no replica').count(), 6);
+  await cells('no replica').first().click();
+  await sees(page, 'On nodes');
+  assert.equal(await cells('Hand over').count(), 0);
+  await page.keyboard.press('Escape');
+
+  // Real moves of empty partitions are over before the page looks.
+  const { replicas, leader } = status.partitions[1];
+  const holders = replicas.map(it => it.node_id);
+  const newcomer = nodes.find(it => !holders.includes(it.id)).id;
+  const moving = structuredClone({ ...status, moving: true, adding_up_to: 6 });
+  moving.partitions[1].moves_to = [...holders.filter(it => it !== leader), newcomer].sort();
+  moving.partitions[1].replicas.push({ node_id: newcomer, voter: false, applied_index: 0, lag_entries: 5000 });
+  await page.route('**/v1/cluster/status', it => it.fulfill({ json: moving }));
+  await sees(page, 'Partitions are being added, up to 6. Replicas of partition 1 are moving.');
+  await sees(page.getByRole('log'), 'Partition 1 moves to nodes');
+  await sees(page, /^Any one node may fail or restart/);
+  assert.deepEqual([await cells('being copied').count(), await cells('moves away').count()], [1, 1]);
+  assert.equal(await page.getByText('lags behind').count(), 0);
+  await isAccessible(page);
+  await page.unrouteAll();
+
+  await first.post('/v1/cluster/partitions', { count: 5, wait_ms: 20_000 });
+  await sees(page.getByRole('log'), 'Added partition 4');
+
+  // Two nodes of five are a majority of this partition.
+  const [one, other] = holders.filter(it => it !== first.id).map(it => nodes[it - 1]);
+  await one.kill();
+  await sees(page, /^Everything works, but \d partitions? ha(s|ve) no replica to spare$/);
+  await other.kill();
+  await sees(page, /^Nothing can be written in partitions? 1/);
+  await cells(`How to bring node ${other.id} back`).click();
+  await sees(page, 'Keep its data folder');
 });

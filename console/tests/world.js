@@ -182,7 +182,7 @@ export async function standalone() {
 }
 
 /** Empty nodes of one cluster. If it `signsIn`, the calls of the test have the root token. `settings` are lines of TOML. */
-export async function cluster(size, { signsIn = false, settings = [], partitions = 4 } = {}) {
+export async function cluster(size, { signsIn = false, settings = [], partitions = 4, zones = [] } = {}) {
   const [home, token, nodes] = [folder(), randomUUID() + randomUUID(), []];
   for (let id = 1; id <= size; id++)
     nodes.push({ id, client: await freePort(), peer: await freePort(), admin: await freePort() });
@@ -191,7 +191,7 @@ export async function cluster(size, { signsIn = false, settings = [], partitions
   const start = ({ id, client, peer, admin }) => {
     const file = join(home, `${id}.toml`);
     const lines = [
-      `node = { id = ${id}, data = "${home}/${id}" }`,
+      `node = { id = ${id}, data = "${home}/${id}"${zones.length ? `, zone = "${zones[id - 1]}"` : ''} }`,
       `listen = { client = "127.0.0.1:${client}", peer = "127.0.0.1:${peer}", admin = "127.0.0.1:${admin}" }`,
       `cluster = { id = "console", partitions = ${partitions}, peers = [${peers}] }`,
       signsIn ? `access = { root_token_file = "${home}/root.token" }` : '',

@@ -2,7 +2,7 @@
 
 import { Telling } from '../kit/asking';
 import { t } from '../words';
-import { diskUsed, listed, majority, roleOf, type Node, type Status } from './reading';
+import { diskUsed, holds, listed, majority, partitionsNamed, roleOf, spareOf, type Node, type Status } from './reading';
 
 export interface Advice {
   title: string;
@@ -58,7 +58,15 @@ export const BACKUP: Advice = {
   ],
 };
 
-function bringBack({ node_id: id, peer_addr: address }: Node, hasMajority: boolean): Advice {
+function bringBack(status: Status, node: Node): Advice {
+  const { node_id: id, peer_addr: address } = node;
+  const hasMajority = status.nodes.filter(it => it.reachable).length >= majority(status.nodes.length);
+  const stuck = status.partitions.filter(it => holds(status, it, node) && spareOf(status, it) < 0);
+  const which = partitionsNamed(stuck.map(it => it.partition));
+  const keep = t(
+    `Keep its data folder: it may have the only copy of the last changes in ${which}. If its disk is lost, see docs/operate/repair.md.`,
+    `请保留它的数据目录：${which}的最新改动可能只存在于其中。如果磁盘已丢失，见docs/operate/repair.md。`,
+  );
   const replace = t(
     `If its disk is lost, start it with an empty data folder, \`node.id = ${id}\` and its old address. Never put an old copy of the folder back.`,
     `如果磁盘已丢失，用空的数据目录、\`node.id = ${id}\`和原地址启动。不要放回旧的目录副本。`,
@@ -79,7 +87,7 @@ function bringBack({ node_id: id, peer_addr: address }: Node, hasMajority: boole
         'If not, the end of its log says why. Fix that, and start it with its data folder: `quorate server --config FILE`.',
         '如果已经退出，日志末尾写有原因。排除后用原数据目录启动：`quorate server --config FILE`。',
       ),
-      hasMajority ? replace : lastResort,
+      !hasMajority ? lastResort : stuck.length ? keep : replace,
       WAIT,
     ],
   };
@@ -137,7 +145,7 @@ export function adviceFor(status: Status): Advice[] {
     `节点${listed(older)}的版本不是${status.version}。`,
   );
   return [
-    ...status.nodes.filter(it => !it.reachable).map(it => bringBack(it, answering.length >= majority(status))),
+    ...status.nodes.filter(it => !it.reachable).map(it => bringBack(status, it)),
     ...answering.flatMap(it => ailments(status, it)),
     older.length > 0 && { ...UPGRADE, sign: mixed },
   ].filter(it => it !== false);

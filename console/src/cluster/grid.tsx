@@ -1,4 +1,4 @@
-// Partitions by nodes: who leads, how far each replica is, and who is away.
+// Partitions by nodes: who holds them, who leads, how far each replica is, and who is away.
 
 import { useRef, useState } from 'preact/hooks';
 import { may } from '../api/session';
@@ -9,8 +9,11 @@ import { count, duration, number, since, t } from '../words';
 import { Drain, Replica, ROLES } from './moves';
 import {
   diskUsed,
+  holds,
+  isSpread,
   ledBy,
-  majority,
+  movesAway,
+  neededIn,
   nodeName,
   replicaOf,
   roleOf,
@@ -44,8 +47,8 @@ export function Grid({ status, isStale }: { status: Status; isStale: boolean }) 
         <td>
           <Quorum
             cells={cells}
-            enough={majority(status)}
-            label={t(`${inStep} of ${nodes.length} in step`, `${nodes.length}个副本中${inStep}个同步`)}
+            enough={neededIn(partition)}
+            label={t(`${inStep} of ${cells.length} in step`, `${cells.length}个副本中${inStep}个同步`)}
           />
           <span class="f" title={t('Term', '任期')}>
             t{partition.term}
@@ -57,10 +60,11 @@ export function Grid({ status, isStale }: { status: Status; isStale: boolean }) 
             <td class={`cell ${role}`}>
               <button
                 tabIndex={place === at ? 0 : -1}
+                aria-label={role === 'none' ? ROLES.none[0] : undefined}
                 onFocus={() => setAt(place)}
                 onClick={() => openDialog(<Replica status={status} partition={partition} node={node} />)}
               >
-                <span class={ROLES[role][1]}>{ROLES[role][0]}</span>{' '}
+                <span class={ROLES[role][1]}>{role === 'none' ? '–' : ROLES[role][0]}</span>{' '}
                 <span class="f">{progress(status, partition, node)}</span>
               </button>
             </td>
@@ -89,6 +93,8 @@ export function Grid({ status, isStale }: { status: Status; isStale: boolean }) 
 }
 
 function progress(status: Status, partition: Partition, node: Node) {
+  if (!holds(status, partition, node)) return '';
+  if (movesAway(partition, node) && replicaOf(partition, node)?.voter) return t('moves away', '即将迁出');
   const { applied_index: index, lag_entries: lag } = replicaOf(partition, node) ?? {};
   const isBehind = !['leader', 'inStep'].includes(roleOf(status, partition, node));
   if (isBehind && lag) return t(`${number(lag)} behind`, `落后${number(lag)}`);
@@ -99,6 +105,7 @@ function Head({ status, node, isStale }: { status: Status; node: Node; isStale: 
   const [led, used] = [ledBy(status, node).length, node.reachable ? diskUsed(node) : null];
   const free = `${((node.disk_free_bytes ?? 0) / 2 ** 30).toFixed(1)} GiB`;
   const running = node.reachable && node.started_at && duration(Math.max(0, since(node.started_at)));
+  const held = status.partitions.filter(it => replicaOf(it, node)).length;
   const mayDrain = may('operate') && node.reachable && status.nodes.length > 1 && !isStale;
   return (
     <th class="node" scope="col">
@@ -115,6 +122,12 @@ function Head({ status, node, isStale }: { status: Status; node: Node; isStale: 
         {node.reachable ? t(`leads ${count(led, 'partition')}`, `主导${led}个分区`) : t('does not answer', '没有应答')}{' '}
         {node.drained && <span class="tag ga">{t('drained', '已排空')}</span>}
       </p>
+      {(isSpread(status) || node.zone) && (
+        <p class="q cut">
+          {t(`holds ${held}`, `存有${held}个`)}
+          {node.zone && t(` · zone ${node.zone}`, ` · 可用区${node.zone}`)}
+        </p>
+      )}
       <p class="mono cut">{node.peer_addr}</p>
       <small class="cut">
         {node.version ?? t('version unknown', '版本未知')}

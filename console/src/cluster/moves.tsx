@@ -9,14 +9,17 @@ import {
   leaderOf,
   ledBy,
   listed,
+  movesAway,
   replicaOf,
   roleOf,
+  votersOf,
   type Node,
   type Partition,
   type Role,
   type Status,
 } from './reading';
 
+/** A role without a cell does not count for the majority. */
 export const ROLES: Record<Role, [words: string, tone: string, cell: string]> = {
   leader: [t('Leader', '主'), 'strong', 'y'],
   inStep: [t('in step', '同步'), 'q', 'y'],
@@ -24,13 +27,17 @@ export const ROLES: Record<Role, [words: string, tone: string, cell: string]> = 
   lags: [t('lagging', '落后'), 'ga', 'l'],
   catchesUp: [t('catching up', '追赶中'), 'ga', 'l'],
   away: [t('away', '缺席'), 'ci', 'n'],
+  arrives: [t('being copied', '复制中'), 'q', ''],
+  leaves: [t('being dropped', '移除中'), 'q', ''],
+  none: [t('no replica', '无副本'), 'f', ''],
 };
 
 export function Drain({ status, node }: { status: Status; node: Node }) {
   const [id, undo] = [node.node_id, node.drained];
   const led = ledBy(status, node).map(it => it.partition);
+  const mayInherit = (heir: Node) => !led.length || ledBy(status, node).some(it => votersOf(status, it).includes(heir));
   const heirs = listed(
-    status.nodes.filter(it => it !== node && it.reachable && !it.drained).map(it => it.node_id),
+    status.nodes.filter(it => it !== node && it.reachable && !it.drained && mayInherit(it)).map(it => it.node_id),
     'disjunction',
   );
   const act = async () => {
@@ -96,15 +103,28 @@ export function Replica({ status, partition, node }: { status: Status; partition
     <dl class="facts">
       <dt>{t('Role', '角色')}</dt>
       <dd>{ROLES[role][0]}</dd>
-      <dt>{t('Applied', '已应用')}</dt>
-      <dd>{figure(replica?.applied_index)}</dd>
-      <dt>{t('Behind', '落后')}</dt>
-      <dd>{figure(replica?.lag_entries)}</dd>
+      {role !== 'none' && (
+        <>
+          <dt>{t('Applied', '已应用')}</dt>
+          <dd>{figure(replica?.applied_index)}</dd>
+          <dt>{t('Behind', '落后')}</dt>
+          <dd>{figure(replica?.lag_entries)}</dd>
+        </>
+      )}
+      <dt>{t('On nodes', '所在节点')}</dt>
+      <dd>{listed(partition.replicas.map(it => it.node_id))}</dd>
+      {partition.moves_to.length > 0 && (
+        <>
+          <dt>{t('Moves to', '迁往节点')}</dt>
+          <dd>{listed(partition.moves_to)}</dd>
+        </>
+      )}
       <dt>{t('Term', '任期')}</dt>
       <dd>{partition.term}</dd>
     </dl>
   );
-  if (role !== 'inStep' || node.drained || !may('operate')) return <Telling title={title}>{facts}</Telling>;
+  if (role !== 'inStep' || movesAway(partition, node) || node.drained || !may('operate'))
+    return <Telling title={title}>{facts}</Telling>;
   const act = async () => {
     await change('post', '/v1/cluster/partitions/{partition}/transfer', { partition: own, to: id });
     return t(`Node ${id} leads partition ${own} now.`, `节点${id}已接管分区${own}。`);

@@ -10,7 +10,7 @@ import { useTitle } from '../route';
 import { clockWithSeconds, count, joined, t } from '../words';
 import { adviceFor, BACKUP, Steps, UPGRADE, type Advice } from './advice';
 import { Grid } from './grid';
-import { changes, majority, verdict, votes, type Change, type Status } from './reading';
+import { changes, placement, spare, underWay, verdict, votes, type Change, type Status } from './reading';
 
 const LOOK_MS = 1000;
 /** A node that hangs must not look healthy for long. */
@@ -46,8 +46,8 @@ export function Cluster() {
         <span class="f grow cut">
           {status &&
             t(
-              `${count(status.nodes.length, 'node')} · ${status.version} · as node ${status.node_id} sees it`,
-              `${status.nodes.length}个节点 · ${status.version} · 来自节点${status.node_id}`,
+              `${count(status.nodes.length, 'node')} · ${placement(status)} · ${status.version} · as node ${status.node_id} sees it`,
+              `${status.nodes.length}个节点 · ${placement(status)} · ${status.version} · 来自节点${status.node_id}`,
             )}
         </span>
         {[UPGRADE, BACKUP].map(it => button(it, 'btn wide'))}
@@ -79,14 +79,15 @@ function Shown({ status, at, seen, isStale }: Picture & { isStale: boolean }) {
     .sort()
     .reverse()
     .join('');
-  const voting = cells.replace(/[^y]/g, '').length;
+  const voting = status.nodes.filter(it => votes(status, it)).length;
+  const moves = isStale ? '' : underWay(status);
   return (
     <div class="scroll grow">
       <div class="verdict">
         <Quorum
           big
           cells={cells}
-          enough={majority(status)}
+          enough={voting - spare(status)}
           label={
             isStale
               ? sentence
@@ -98,6 +99,7 @@ function Shown({ status, at, seen, isStale }: Picture & { isStale: boolean }) {
           <p class="q">{more}</p>
         </div>
         {advice.filter(it => !it.sign).map(it => button(it))}
+        {moves && <Note>{moves}</Note>}
         {advice
           .filter(it => it.sign)
           .map(it => (
