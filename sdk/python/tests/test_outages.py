@@ -91,6 +91,14 @@ def test_a_reader_of_an_empty_partition_hears_of_what_came_and_went(scripted):
         list(feed.drain())
 
 
+def test_a_reader_that_follows_reads_an_added_partition_from_its_beginning(scripted, monkeypatch):
+    monkeypatch.setattr("quorate._feed.LOOK_MS", 0)
+    one, two = ((200, {"partitions": [{"partition": it} for it in range(count)]}) for count in (1, 2))
+    scripted.answers = [one, page(7, 0), two, page(7, 0), (200, {"entries": [{"instance_key": "9"}]})]
+    assert int(next(iter(Client(scripted.url, **PATIENT).feed())).instance_key) == 9
+    assert all(it in scripted.seen[-1]["path"] for it in ("partition=1", "after=0"))
+
+
 def test_an_accepted_gap_is_logged_once(scripted, caplog):
     positions = MemoryPositions()
     positions.save(0, 10)

@@ -9,6 +9,8 @@ import { checkOptions } from './options.js';
 import { BACKOFF_MS_MAX, pause } from './transport.js';
 
 const WAIT_MS = 10_000;
+/** The pause between two looks for added partitions. */
+const LOOK_MS = 3_000;
 
 /** An index of a partition's log. It is a `bigint` only where a `number` can't hold it. */
 export type LogIndex = number | bigint;
@@ -88,6 +90,9 @@ interface Reader {
   after: LogIndex;
 }
 
+/** A page, or the partitions that there are. */
+type Arrival = { reader: Reader; page: FeedPage } | number[];
+
 /** `for await` gives each fact at least once, and those of an instance in order. `Client.feed` creates it. */
 export class Feed implements AsyncIterable<FeedEntry> {
   readonly #client: Operations;
@@ -114,13 +119,14 @@ export class Feed implements AsyncIterable<FeedEntry> {
     const left = new AbortController();
     const signal = AbortSignal.any([left.signal, given ?? []].flat());
     // A race of promises would keep a reaction for each page on the reads of quiet partitions.
-    const arrived: (() => [Reader, FeedPage])[] = [];
+    const arrived: (() => Arrival)[] = [];
+    const begun = new Set<number>();
     let [open, wake] = [0, () => {}];
-    const read = (reader: Reader) => {
+    const expect = (call: Promise<Arrival>) => {
       open++;
-      void this.#read(reader, signal)
+      void call
         .then(
-          page => arrived.push(() => [reader, page]),
+          arrival => arrived.push(() => arrival),
           (error: unknown) =>
             arrived.push(() => {
               throw error;
@@ -128,15 +134,21 @@ export class Feed implements AsyncIterable<FeedEntry> {
         )
         .then(() => wake());
     };
+    const read = (reader: Reader) => expect(this.#read(reader, signal).then(page => ({ reader, page })));
     try {
-      const status = await this.#patiently(() => this.#client.getStatus({}, { signal }), signal);
-      for (const { partition } of status.partitions) {
-        const after = (await this.#positions.load(partition)) ?? 0;
-        read({ partition, after });
-      }
+      expect(this.#partitions(signal));
       for (; open > 0 && !signal.aborted; open--) {
         while (arrived.length === 0) await new Promise<void>(resolve => (wake = resolve));
-        const [reader, page] = arrived.shift()!();
+        const arrival = arrived.shift()!();
+        if (Array.isArray(arrival)) {
+          for (const partition of arrival.filter(it => !begun.has(it))) {
+            begun.add(partition);
+            read({ partition, after: (await this.#positions.load(partition)) ?? 0 });
+          }
+          if (follow) expect(pause(LOOK_MS, AbortSignal.any([signal])).then(() => this.#partitions(signal)));
+          continue;
+        }
+        const { reader, page } = arrival;
         await this.#checkGap(reader, page);
         if (page.entries.length > 0) yield { ...page, partition: reader.partition };
         if (page.nextAfter > reader.after)
@@ -148,6 +160,11 @@ export class Feed implements AsyncIterable<FeedEntry> {
     } finally {
       left.abort();
     }
+  }
+
+  async #partitions(signal: AbortSignal): Promise<number[]> {
+    const look = () => this.#client.getStatus({}, { signal: AbortSignal.any([signal]) });
+    return (await this.#patiently(look, signal)).partitions.map(it => it.partition);
   }
 
   #read({ partition, after }: Reader, signal: AbortSignal): Promise<FeedPage> {

@@ -239,3 +239,16 @@ test('a reader of an empty partition hears of what came and went', async t => {
   assert.equal((await feed.pages().next()).done, true);
   await assert.rejects(feed.pages().next(), FeedGap);
 });
+
+test('a reader that follows reads an added partition from its beginning', async t => {
+  const partitions = [];
+  const server = await scripted(t, (response, { url }) => {
+    if (url.includes('status')) partitions.push({ partition: partitions.length });
+    // The first partition has no news.
+    if (!url.includes('partition=0')) response.end(JSON.stringify({ partitions, entries: [{}], next_after: 5 }));
+  });
+  const pages = new Client(server.address, patient).feed().pages();
+  assert.equal((await pages.next()).value.partition, 1);
+  await pages.return();
+  assert.match(server.asked.find(it => it.url.includes('partition=1')).url, /after=0/);
+});

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import time
 from collections.abc import AsyncGenerator, Awaitable, Generator, Sequence
 from contextlib import aclosing
 from typing import TYPE_CHECKING, TypedDict, TypeVar, Unpack
@@ -19,6 +20,8 @@ T = TypeVar("T")
 
 # A reader without news waits on one partition after the other, and takes this long for all of them.
 ROUND_MS = 1000
+# The time between two looks for added partitions.
+LOOK_MS = 3000
 log = logging.getLogger("quorate")
 
 
@@ -26,7 +29,7 @@ class FeedOptions(TypedDict, total=False):
     definition_key: str
     """Only the facts of this definition."""
     partitions: Sequence[int]
-    """Only these partitions, for readers that share the work."""
+    """Only these partitions, for readers that share the work. Give an added partition to one of them."""
     accept_gaps: bool
     """Logs a warning and goes on instead of raising `FeedGap` if retention has removed facts that were not read."""
 
@@ -64,11 +67,14 @@ class AsyncFeed:
                     yield entry
 
     async def _pages(self, follows: bool) -> AsyncGenerator[api.FeedPage, None]:
-        has_more = True
+        has_more, look_at = True, 0.0
         while not self._is_stopped and (has_more or follows):
             waits, has_more = not has_more, False
-            if not self._partitions and (status := await self._outlast(self._client.get_status(), follows)):
-                self._partitions = [it.partition for it in status.partitions]
+            looks = not self._options.get("partitions") and time.monotonic() >= look_at
+            if looks and (status := await self._outlast(self._client.get_status(), follows)):
+                # A node that is behind may know fewer of them.
+                self._partitions = sorted({*self._partitions, *(it.partition for it in status.partitions)})
+                look_at = time.monotonic() + LOOK_MS / 1000
             for partition in self._partitions:
                 after: int = await resolved(self._positions.load(partition))
                 wait_ms = ROUND_MS // len(self._partitions) if waits else 0

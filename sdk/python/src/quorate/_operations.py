@@ -264,6 +264,10 @@ _ADD_NODE = Route(
     "POST", "/v1/cluster/nodes/{node_id}/add",
     has_json_body=True, is_slow=True,
 )
+_ADD_PARTITIONS = Route(
+    "POST", "/v1/cluster/partitions",
+    has_json_body=True, is_slow=True,
+)
 _DRAIN_NODE = Route(
     "POST", "/v1/cluster/nodes/{node_id}/drain",
     has_json_body=True, is_slow=True,
@@ -286,6 +290,10 @@ _REMOVE_NODE = Route(
 )
 _REPLACE_NODE = Route(
     "POST", "/v1/cluster/nodes/{node_id}/replace",
+    has_json_body=True, is_slow=True,
+)
+_SET_REPLICAS = Route(
+    "POST", "/v1/cluster/replicas",
     has_json_body=True, is_slow=True,
 )
 _TRANSFER_LEADER = Route(
@@ -736,6 +744,22 @@ _UNCLAIM_TASK = Route(
 _UNCLAIM_TASK_BY_NODE = Route(
     "POST", "/v1/instances/{instance_key}/nodes/{node}/unclaim",
     has_json_body=True, is_command=True,
+)
+_CREATE_TENANT = Route(
+    "POST", "/v1/tenants",
+    has_json_body=True, is_slow=True,
+)
+_LIST_TENANTS = Route(
+    "GET", "/v1/tenants",
+    is_read_only=True,
+)
+_REMOVE_TENANT = Route(
+    "POST", "/v1/tenants/{name}/remove",
+    has_json_body=True,
+)
+_RENEW_TENANT = Route(
+    "POST", "/v1/tenants/{name}/renew",
+    has_json_body=True,
 )
 _EXPORT_LINES = Route(
     "POST", "/v1/export",
@@ -2188,6 +2212,21 @@ class Operations(Caller):
         """
         return self._call(_ADD_NODE, api.GetStatusReply, locals())
 
+    def add_partitions(
+        self,
+        *,
+        count: int | None = None,
+        wait_ms: int | None = None,
+    ) -> api.GetStatusReply:
+        """Raises the number of partitions while requests go on. No instance moves, and the number never falls. A
+        repeat changes nothing.
+
+        :param count: How many there shall be in all, at most 256.
+        :param wait_ms: How long the answer waits until the new ones take instances, at most 10 minutes. The change
+        goes on after that.
+        """
+        return self._call(_ADD_PARTITIONS, api.GetStatusReply, locals())
+
     def drain_node(
         self,
         node_id: int,
@@ -2211,8 +2250,8 @@ class Operations(Caller):
     def get_storage(
         self,
     ) -> api.GetStorageReply:
-        """Says what takes the room on the disk of the node that receives the request. All nodes have the same
-        instances.
+        """Says what takes the room on the disk of the node that receives the request, for the partitions that this
+        node holds.
         """
         return self._call(_GET_STORAGE, api.GetStorageReply, locals())
 
@@ -2262,6 +2301,21 @@ class Operations(Caller):
         after that.
         """
         return self._call(_REPLACE_NODE, api.GetStatusReply, locals())
+
+    def set_replicas(
+        self,
+        *,
+        count: int | None = None,
+        wait_ms: int | None = None,
+    ) -> api.GetStatusReply:
+        """Says on how many nodes each partition lives, in all tenants. Replicas then move while requests go on. A
+        repeat changes nothing.
+
+        :param count: 3 or 5, or 0 for all nodes. Partition 0 of each tenant is always on all nodes.
+        :param wait_ms: How long the answer waits for the end of the moves, at most 10 minutes. They go on after
+        that.
+        """
+        return self._call(_SET_REPLICAS, api.GetStatusReply, locals())
 
     def transfer_leader(
         self,
@@ -4846,6 +4900,45 @@ class Operations(Caller):
         """
         return self._call(_UNCLAIM_TASK_BY_NODE, api.CommandReply, locals())
 
+    def create_tenant(
+        self,
+        name: str,
+        *,
+        partitions: int | None = None,
+    ) -> api.TenantRoot:
+        """Creates a tenant, and answers with its root token. All nodes must run.
+
+        :param name: Up to 32 small letters, digits and hyphens.
+        :param partitions: The number of its partitions; 1 if it is not set.
+        """
+        return self._call(_CREATE_TENANT, api.TenantRoot, locals())
+
+    def list_tenants(
+        self,
+    ) -> api.ListTenantsReply:
+        """Lists the tenants that were created by a command."""
+        return self._call(_LIST_TENANTS, api.ListTenantsReply, locals())
+
+    def remove_tenant(
+        self,
+        name: str,
+    ) -> api.ListTenantsReply:
+        """Ends a tenant for good. Each node moves its data into the folder `removed`. A repeat changes nothing.
+
+        :param name: Its name.
+        """
+        return self._call(_REMOVE_TENANT, api.ListTenantsReply, locals())
+
+    def renew_tenant(
+        self,
+        name: str,
+    ) -> api.TenantRoot:
+        """Gives a tenant a new root token. The old one stops working.
+
+        :param name: Its name.
+        """
+        return self._call(_RENEW_TENANT, api.TenantRoot, locals())
+
     def export_lines(
         self,
         *,
@@ -6345,6 +6438,21 @@ class AsyncOperations(AsyncCaller):
         """
         return await self._call(_ADD_NODE, api.GetStatusReply, locals())
 
+    async def add_partitions(
+        self,
+        *,
+        count: int | None = None,
+        wait_ms: int | None = None,
+    ) -> api.GetStatusReply:
+        """Raises the number of partitions while requests go on. No instance moves, and the number never falls. A
+        repeat changes nothing.
+
+        :param count: How many there shall be in all, at most 256.
+        :param wait_ms: How long the answer waits until the new ones take instances, at most 10 minutes. The change
+        goes on after that.
+        """
+        return await self._call(_ADD_PARTITIONS, api.GetStatusReply, locals())
+
     async def drain_node(
         self,
         node_id: int,
@@ -6368,8 +6476,8 @@ class AsyncOperations(AsyncCaller):
     async def get_storage(
         self,
     ) -> api.GetStorageReply:
-        """Says what takes the room on the disk of the node that receives the request. All nodes have the same
-        instances.
+        """Says what takes the room on the disk of the node that receives the request, for the partitions that this
+        node holds.
         """
         return await self._call(_GET_STORAGE, api.GetStorageReply, locals())
 
@@ -6419,6 +6527,21 @@ class AsyncOperations(AsyncCaller):
         after that.
         """
         return await self._call(_REPLACE_NODE, api.GetStatusReply, locals())
+
+    async def set_replicas(
+        self,
+        *,
+        count: int | None = None,
+        wait_ms: int | None = None,
+    ) -> api.GetStatusReply:
+        """Says on how many nodes each partition lives, in all tenants. Replicas then move while requests go on. A
+        repeat changes nothing.
+
+        :param count: 3 or 5, or 0 for all nodes. Partition 0 of each tenant is always on all nodes.
+        :param wait_ms: How long the answer waits for the end of the moves, at most 10 minutes. They go on after
+        that.
+        """
+        return await self._call(_SET_REPLICAS, api.GetStatusReply, locals())
 
     async def transfer_leader(
         self,
@@ -9002,6 +9125,45 @@ class AsyncOperations(AsyncCaller):
         :param view: How much of the standing the reply has; full if not set.
         """
         return await self._call(_UNCLAIM_TASK_BY_NODE, api.CommandReply, locals())
+
+    async def create_tenant(
+        self,
+        name: str,
+        *,
+        partitions: int | None = None,
+    ) -> api.TenantRoot:
+        """Creates a tenant, and answers with its root token. All nodes must run.
+
+        :param name: Up to 32 small letters, digits and hyphens.
+        :param partitions: The number of its partitions; 1 if it is not set.
+        """
+        return await self._call(_CREATE_TENANT, api.TenantRoot, locals())
+
+    async def list_tenants(
+        self,
+    ) -> api.ListTenantsReply:
+        """Lists the tenants that were created by a command."""
+        return await self._call(_LIST_TENANTS, api.ListTenantsReply, locals())
+
+    async def remove_tenant(
+        self,
+        name: str,
+    ) -> api.ListTenantsReply:
+        """Ends a tenant for good. Each node moves its data into the folder `removed`. A repeat changes nothing.
+
+        :param name: Its name.
+        """
+        return await self._call(_REMOVE_TENANT, api.ListTenantsReply, locals())
+
+    async def renew_tenant(
+        self,
+        name: str,
+    ) -> api.TenantRoot:
+        """Gives a tenant a new root token. The old one stops working.
+
+        :param name: Its name.
+        """
+        return await self._call(_RENEW_TENANT, api.TenantRoot, locals())
 
     async def export_lines(
         self,

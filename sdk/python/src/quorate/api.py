@@ -1638,12 +1638,18 @@ class GetStartersReply:
 class GetStatusReply:
     """The state of the cluster."""
 
+    adding_up_to: int | None = None
+    """The number of partitions that there will be, while some are added."""
+    moving: bool = False
+    """True while replicas move or partitions are added."""
     node_id: int
     """Id of the node that answers."""
     nodes: list[NodeStatus] = field(default_factory=list)
     """Nodes, by id."""
     partitions: list[PartitionStatus] = field(default_factory=list)
     """Partitions, by number."""
+    replicas: int | None = None
+    """On how many nodes each partition lives, except partition 0. Not set if all nodes have everything."""
     version: str
     """Version of the program of the node that answers."""
 
@@ -1661,7 +1667,7 @@ class GetStorageReply:
     node_id: int
     """Id of the node that answers."""
     partitions: list[PartitionStorage] = field(default_factory=list)
-    """Partitions, by number."""
+    """The partitions that it holds, by number."""
     snapshot_bytes: int
     """Bytes of its folder `snapshots`, without the files that it shares with the state."""
     state_bytes: int
@@ -2623,6 +2629,14 @@ class ListTasksReply:
 
 
 @dataclass(kw_only=True)
+class ListTenantsReply:
+    """The tenants that were created by a command."""
+
+    tenants: list[TenantEntry] = field(default_factory=list)
+    """By name."""
+
+
+@dataclass(kw_only=True)
 class ListTokensReply:
     """A page of tokens."""
 
@@ -2801,6 +2815,8 @@ class NodeStatus:
     """When it was started."""
     version: str | None = None
     """Version of its program, when it last answered."""
+    zone: str | None = None
+    """Its `node.zone`, if it has one."""
 
 
 @dataclass(kw_only=True)
@@ -2906,19 +2922,21 @@ class PartitionStatus:
     """A partition: one replicated log."""
 
     applied_index: int
-    """Last index that the node that answers has applied."""
+    """Last index that the same node has applied."""
     disputed: bool = False
     """True if replicas differ, and that of the node that answers is not part of a majority."""
     first_index: int
     """First index in the log of the node that answers. The entries before it are purged."""
     last_index: int
-    """Last index in the log of the node that answers."""
+    """Last index in the log of the node that answers, or in that of the leader if it has no replica."""
     leader: int | None = None
     """The node that leads it, if one is known."""
     level: int | None = None
     """Its level, which says what may be written. Not set while a snapshot replaces the rows of the node that
     answers.
     """
+    moves_to: list[int] = field(default_factory=list)
+    """The nodes that will hold it, while it moves."""
     partition: int
     """Number of the partition, from 0."""
     replicas: list[ReplicaStatus] = field(default_factory=list)
@@ -4100,6 +4118,28 @@ class TaskWait:
     """Priority, 50 by default."""
     substituted_from: str | None = None
     """Person who was meant to have it, if an out-of-office rule named a substitute."""
+
+
+@dataclass(kw_only=True)
+class TenantEntry:
+    """A tenant that was created by a command."""
+
+    awake: bool = False
+    """False while it sleeps on the node that answers."""
+    created_at: datetime
+    """When it was created, in milliseconds since 1970."""
+    name: str
+    """Its name."""
+
+
+@dataclass(kw_only=True)
+class TenantRoot:
+    """A tenant and its root token."""
+
+    name: str
+    """Its name."""
+    root_token: str
+    """The token that has every right in it. It is shown only this once."""
 
 
 @dataclass(kw_only=True)

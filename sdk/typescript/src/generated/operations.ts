@@ -71,12 +71,14 @@ export const ROUTES = {
   advanceClock: { method: 'POST', path: '/v1/clock/advance', request: 'AdvanceClockRequest', reply: 'AdvanceClockReply', query: [], isCommand: true, isSlow: true },
   getClock: { method: 'GET', path: '/v1/clock', request: 'GetClockRequest', reply: 'Clock', isReadOnly: true },
   addNode: { method: 'POST', path: '/v1/cluster/nodes/{node_id}/add', request: 'AddNodeRequest', reply: 'GetStatusReply', query: [], isSlow: true },
+  addPartitions: { method: 'POST', path: '/v1/cluster/partitions', request: 'AddPartitionsRequest', reply: 'GetStatusReply', query: [], isSlow: true },
   drainNode: { method: 'POST', path: '/v1/cluster/nodes/{node_id}/drain', request: 'DrainNodeRequest', reply: 'GetStatusReply', query: [], isSlow: true },
   getStatus: { method: 'GET', path: '/v1/cluster/status', request: 'GetStatusRequest', reply: 'GetStatusReply', isReadOnly: true },
   getStorage: { method: 'GET', path: '/v1/cluster/storage', request: 'GetStorageRequest', reply: 'GetStorageReply', isReadOnly: true },
   moveNode: { method: 'POST', path: '/v1/cluster/nodes/{node_id}/move', request: 'MoveNodeRequest', reply: 'GetStatusReply', query: [], isSlow: true },
   removeNode: { method: 'POST', path: '/v1/cluster/nodes/{node_id}/remove', request: 'RemoveNodeRequest', reply: 'GetStatusReply', query: [], isSlow: true },
   replaceNode: { method: 'POST', path: '/v1/cluster/nodes/{node_id}/replace', request: 'ReplaceNodeRequest', reply: 'GetStatusReply', query: [], isSlow: true },
+  setReplicas: { method: 'POST', path: '/v1/cluster/replicas', request: 'SetReplicasRequest', reply: 'GetStatusReply', query: [], isSlow: true },
   transferLeader: { method: 'POST', path: '/v1/cluster/partitions/{partition}/transfer', request: 'TransferLeaderRequest', reply: 'GetStatusReply', query: [], isSlow: true },
   evaluateDecision: { method: 'POST', path: '/v1/decisions/{decision_id}/evaluate', request: 'EvaluateDecisionRequest', reply: 'EvaluateDecisionReply', query: ['consistency', 'at_least'], isReadOnly: true },
   getDecision: { method: 'GET', path: '/v1/decisions/{decision_id}', request: 'GetDecisionRequest', reply: 'GetDecisionReply', isReadOnly: true },
@@ -190,6 +192,10 @@ export const ROUTES = {
   listTasks: { method: 'GET', path: '/v1/tasks', request: 'ListTasksRequest', reply: 'ListTasksReply', isReadOnly: true },
   unclaimTask: { method: 'POST', path: '/v1/tasks/{task_key}/unclaim', request: 'UnclaimTaskRequest', reply: 'CommandReply', query: [], person: 'operator', isCommand: true },
   unclaimTaskByNode: { method: 'POST', path: '/v1/instances/{instance_key}/nodes/{node}/unclaim', request: 'UnclaimTaskByNodeRequest', reply: 'CommandReply', query: [], person: 'operator', isCommand: true },
+  createTenant: { method: 'POST', path: '/v1/tenants', request: 'CreateTenantRequest', reply: 'TenantRoot', query: [], isSlow: true },
+  listTenants: { method: 'GET', path: '/v1/tenants', request: 'ListTenantsRequest', reply: 'ListTenantsReply', isReadOnly: true },
+  removeTenant: { method: 'POST', path: '/v1/tenants/{name}/remove', request: 'RemoveTenantRequest', reply: 'ListTenantsReply', query: [] },
+  renewTenant: { method: 'POST', path: '/v1/tenants/{name}/renew', request: 'RenewTenantRequest', reply: 'TenantRoot', query: [] },
   exportLines: { method: 'POST', path: '/v1/export', request: 'ExportLinesRequest', reply: 'ExportLinesReply', query: [], isSlow: true },
   findImported: { method: 'GET', path: '/v1/imported', request: 'FindImportedRequest', reply: 'FindImportedReply', isReadOnly: true },
   importLines: { method: 'POST', path: '/v1/import', request: 'ImportLinesRequest', reply: 'ImportLinesReply', query: [], isSlow: true },
@@ -537,6 +543,14 @@ export abstract class Operations extends Caller {
   }
 
   /**
+   * Raises the number of partitions while requests go on. No instance moves, and the number never falls. A repeat
+   * changes nothing.
+   */
+  addPartitions(request: api.AddPartitionsRequest = {}, options?: CallOptions): Promise<api.GetStatusReply> {
+    return this.call(ROUTES.addPartitions, request, options);
+  }
+
+  /**
    * Moves all leaderships away from a node and keeps them away, so that it can be stopped without a gap. With
    * `undo`, the node may lead again.
    */
@@ -549,7 +563,10 @@ export abstract class Operations extends Caller {
     return this.call(ROUTES.getStatus, request, options);
   }
 
-  /** Says what takes the room on the disk of the node that receives the request. All nodes have the same instances. */
+  /**
+   * Says what takes the room on the disk of the node that receives the request, for the partitions that this node
+   * holds.
+   */
   getStorage(request: Record<string, never> = {}, options?: CallOptions): Promise<api.GetStorageReply> {
     return this.call(ROUTES.getStorage, request, options);
   }
@@ -573,6 +590,14 @@ export abstract class Operations extends Caller {
   /** Adds a node, and removes another one once the new one has the data. A repeat changes nothing. */
   replaceNode(request: api.ReplaceNodeRequest, options?: CallOptions): Promise<api.GetStatusReply> {
     return this.call(ROUTES.replaceNode, request, options);
+  }
+
+  /**
+   * Says on how many nodes each partition lives, in all tenants. Replicas then move while requests go on. A repeat
+   * changes nothing.
+   */
+  setReplicas(request: api.SetReplicasRequest = {}, options?: CallOptions): Promise<api.GetStatusReply> {
+    return this.call(ROUTES.setReplicas, request, options);
   }
 
   /** Makes another node the leader of a partition. */
@@ -1214,6 +1239,26 @@ export abstract class Operations extends Caller {
   /** Gives a claimed task back to its candidates. */
   unclaimTaskByNode(request: api.UnclaimTaskByNodeRequest, options?: CallOptions): Promise<api.CommandReply> {
     return this.call(ROUTES.unclaimTaskByNode, request, options);
+  }
+
+  /** Creates a tenant, and answers with its root token. All nodes must run. */
+  createTenant(request: api.CreateTenantRequest, options?: CallOptions): Promise<api.TenantRoot> {
+    return this.call(ROUTES.createTenant, request, options);
+  }
+
+  /** Lists the tenants that were created by a command. */
+  listTenants(request: Record<string, never> = {}, options?: CallOptions): Promise<api.ListTenantsReply> {
+    return this.call(ROUTES.listTenants, request, options);
+  }
+
+  /** Ends a tenant for good. Each node moves its data into the folder `removed`. A repeat changes nothing. */
+  removeTenant(request: api.RemoveTenantRequest, options?: CallOptions): Promise<api.ListTenantsReply> {
+    return this.call(ROUTES.removeTenant, request, options);
+  }
+
+  /** Gives a tenant a new root token. The old one stops working. */
+  renewTenant(request: api.RenewTenantRequest, options?: CallOptions): Promise<api.TenantRoot> {
+    return this.call(ROUTES.renewTenant, request, options);
   }
 
   /** Gives the next lines of an export. The audit records that. */

@@ -1464,12 +1464,18 @@ export interface GetStartersReply {
 
 /** The state of the cluster. */
 export interface GetStatusReply {
+  /** The number of partitions that there will be, while some are added. */
+  addingUpTo: number | null;
+  /** True while replicas move or partitions are added. */
+  moving: boolean;
   /** Id of the node that answers. */
   nodeId: number;
   /** Nodes, by id. */
   nodes: NodeStatus[];
   /** Partitions, by number. */
   partitions: PartitionStatus[];
+  /** On how many nodes each partition lives, except partition 0. Not set if all nodes have everything. */
+  replicas: number | null;
   /** Version of the program of the node that answers. */
   version: string;
 }
@@ -1484,7 +1490,7 @@ export interface GetStorageReply {
   logBytes: number;
   /** Id of the node that answers. */
   nodeId: number;
-  /** Partitions, by number. */
+  /** The partitions that it holds, by number. */
   partitions: PartitionStorage[];
   /** Bytes of its folder `snapshots`, without the files that it shares with the state. */
   snapshotBytes: number;
@@ -2340,6 +2346,12 @@ export interface ListTasksReply {
   truncated: boolean;
 }
 
+/** The tenants that were created by a command. */
+export interface ListTenantsReply {
+  /** By name. */
+  tenants: TenantEntry[];
+}
+
 /** A page of tokens. */
 export interface ListTokensReply {
   /** Where the next page begins. Not set on the last one. */
@@ -2499,6 +2511,8 @@ export interface NodeStatus {
   startedAt: Date | null;
   /** Version of its program, when it last answered. */
   version: string | null;
+  /** Its `node.zone`, if it has one. */
+  zone: string | null;
 }
 
 /** A person. Left out, it is whoever has signed in; only the right act-for may name somebody else. */
@@ -2590,13 +2604,13 @@ export interface Outcome {
 
 /** A partition: one replicated log. */
 export interface PartitionStatus {
-  /** Last index that the node that answers has applied. */
+  /** Last index that the same node has applied. */
   appliedIndex: number;
   /** True if replicas differ, and that of the node that answers is not part of a majority. */
   disputed: boolean;
   /** First index in the log of the node that answers. The entries before it are purged. */
   firstIndex: number;
-  /** Last index in the log of the node that answers. */
+  /** Last index in the log of the node that answers, or in that of the leader if it has no replica. */
   lastIndex: number;
   /** The node that leads it, if one is known. */
   leader: number | null;
@@ -2605,6 +2619,8 @@ export interface PartitionStatus {
    * answers.
    */
   level: number | null;
+  /** The nodes that will hold it, while it moves. */
+  movesTo: number[];
   /** Number of the partition, from 0. */
   partition: number;
   /** Its replicas, by node. */
@@ -3670,6 +3686,24 @@ export interface TaskWait {
   priority: number;
   /** Person who was meant to have it, if an out-of-office rule named a substitute. */
   substitutedFrom: string | null;
+}
+
+/** A tenant that was created by a command. */
+export interface TenantEntry {
+  /** False while it sleeps on the node that answers. */
+  awake: boolean;
+  /** When it was created, in milliseconds since 1970. */
+  createdAt: Date;
+  /** Its name. */
+  name: string;
+}
+
+/** A tenant and its root token. */
+export interface TenantRoot {
+  /** Its name. */
+  name: string;
+  /** The token that has every right in it. It is shown only this once. */
+  rootToken: string;
 }
 
 /** Waits for a time. */
@@ -5227,6 +5261,17 @@ export interface AddNodeRequest {
   waitMs?: number | bigint;
 }
 
+/** The request of `addPartitions`. */
+export interface AddPartitionsRequest {
+  /** How many there shall be in all, at most 256. */
+  count?: number;
+  /**
+   * How long the answer waits until the new ones take instances, at most 10 minutes. The change goes on after
+   * that.
+   */
+  waitMs?: number | bigint;
+}
+
 /** The request of `drainNode`. */
 export interface DrainNodeRequest {
   /** Id of the node. */
@@ -5260,6 +5305,14 @@ export interface ReplaceNodeRequest {
   /** Id of the new node. No other node may ever have had it. */
   newNodeId?: number | bigint;
   /** How long the answer waits for the end of the change, at most 10 minutes. The change goes on after that. */
+  waitMs?: number | bigint;
+}
+
+/** The request of `setReplicas`. */
+export interface SetReplicasRequest {
+  /** 3 or 5, or 0 for all nodes. Partition 0 of each tenant is always on all nodes. */
+  count?: number | null;
+  /** How long the answer waits for the end of the moves, at most 10 minutes. They go on after that. */
   waitMs?: number | bigint;
 }
 
@@ -7152,6 +7205,26 @@ export interface UnclaimTaskByNodeRequest {
   requestId?: string | null;
   /** How much of the standing the reply has; full if not set. */
   view?: 'none' | 'brief' | 'full' | null;
+}
+
+/** The request of `createTenant`. */
+export interface CreateTenantRequest {
+  /** Up to 32 small letters, digits and hyphens. */
+  name: string;
+  /** The number of its partitions; 1 if it is not set. */
+  partitions?: number | null;
+}
+
+/** The request of `removeTenant`. */
+export interface RemoveTenantRequest {
+  /** Its name. */
+  name: string;
+}
+
+/** The request of `renewTenant`. */
+export interface RenewTenantRequest {
+  /** Its name. */
+  name: string;
 }
 
 /** The request of `exportLines`. */

@@ -1895,15 +1895,22 @@ public final class Api {
     /**
      * The state of the cluster.
      *
+     * @param addingUpTo The number of partitions that there will be, while some are added. May be null.
+     * @param moving True while replicas move or partitions are added.
      * @param nodeId Id of the node that answers.
      * @param nodes Nodes, by id.
      * @param partitions Partitions, by number.
+     * @param replicas On how many nodes each partition lives, except partition 0. Not set if all nodes
+     *     have everything. May be null.
      * @param version Version of the program of the node that answers.
      */
     public record GetStatusReply(
+            Integer addingUpTo,
+            boolean moving,
             long nodeId,
             List<NodeStatus> nodes,
             List<PartitionStatus> partitions,
+            Integer replicas,
             String version) {}
 
     /**
@@ -1915,7 +1922,7 @@ public final class Api {
      * @param logBytes Bytes of its folder <code>log</code>, with purged entries that have not left the
      *     disk yet.
      * @param nodeId Id of the node that answers.
-     * @param partitions Partitions, by number.
+     * @param partitions The partitions that it holds, by number.
      * @param snapshotBytes Bytes of its folder <code>snapshots</code>, without the files that it shares
      *     with the state.
      * @param stateBytes Bytes of its folder <code>state</code>.
@@ -3086,6 +3093,13 @@ public final class Api {
             boolean truncated) {}
 
     /**
+     * The tenants that were created by a command.
+     *
+     * @param tenants By name.
+     */
+    public record ListTenantsReply(List<TenantEntry> tenants) {}
+
+    /**
      * A page of tokens.
      *
      * @param nextCursor Where the next page begins. Not set on the last one. May be null.
@@ -3369,6 +3383,7 @@ public final class Api {
      *     <code>/health/ready</code> says.
      * @param startedAt When it was started. May be null.
      * @param version Version of its program, when it last answered. May be null.
+     * @param zone Its <code>node.zone</code>, if it has one. May be null.
      */
     public record NodeStatus(
             @Wire("clock_ahead_ms") Duration clockAhead,
@@ -3386,7 +3401,8 @@ public final class Api {
             boolean reachable,
             boolean ready,
             Instant startedAt,
-            String version) {}
+            String version,
+            String zone) {}
 
     /**
      * A person. Left out, it is whoever has signed in; only the right act-for may name somebody else.
@@ -3518,14 +3534,16 @@ public final class Api {
     /**
      * A partition: one replicated log.
      *
-     * @param appliedIndex Last index that the node that answers has applied.
+     * @param appliedIndex Last index that the same node has applied.
      * @param disputed True if replicas differ, and that of the node that answers is not part of a
      *     majority.
      * @param firstIndex First index in the log of the node that answers. The entries before it are purged.
-     * @param lastIndex Last index in the log of the node that answers.
+     * @param lastIndex Last index in the log of the node that answers, or in that of the leader if it has
+     *     no replica.
      * @param leader The node that leads it, if one is known. May be null.
      * @param level Its level, which says what may be written. Not set while a snapshot replaces the rows
      *     of the node that answers. May be null.
+     * @param movesTo The nodes that will hold it, while it moves.
      * @param partition Number of the partition, from 0.
      * @param replicas Its replicas, by node.
      * @param term Term of the leader.
@@ -3537,6 +3555,7 @@ public final class Api {
             long lastIndex,
             Long leader,
             Integer level,
+            List<Long> movesTo,
             int partition,
             List<ReplicaStatus> replicas,
             long term) {}
@@ -4965,6 +4984,23 @@ public final class Api {
             String kind,
             int priority,
             String substitutedFrom) implements WaitsFor {}
+
+    /**
+     * A tenant that was created by a command.
+     *
+     * @param awake False while it sleeps on the node that answers.
+     * @param createdAt When it was created, in milliseconds since 1970.
+     * @param name Its name.
+     */
+    public record TenantEntry(boolean awake, Instant createdAt, String name) {}
+
+    /**
+     * A tenant and its root token.
+     *
+     * @param name Its name.
+     * @param rootToken The token that has every right in it. It is shown only this once.
+     */
+    public record TenantRoot(String name, String rootToken) {}
 
     /**
      * Waits for a time.

@@ -1,15 +1,16 @@
 package dev.quorate.client;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 
 /**
  * Follows the feeds of all partitions from their stored positions. After a failure of the cluster or the listener it
@@ -17,6 +18,8 @@ import java.util.function.BooleanSupplier;
  */
 public final class Feed implements AutoCloseable {
     private static final Duration POLL_WAIT = Duration.ofSeconds(10);
+    /** The pause between two looks for added partitions. */
+    private static final long LOOK_MS = 3000;
 
     private final Quorate quorate;
     private final String definition;
@@ -72,22 +75,25 @@ public final class Feed implements AutoCloseable {
     }
 
     private void followAll() {
+        Set<Integer> begun = new HashSet<>();
         repeat(-1, () -> {
-            partitions().forEach(it -> threads.execute(() -> repeat(it, () -> {
-                // Only an answer ends a failure, so a health check should not have to wait for one.
-                read(it, failures.containsKey(it) ? Duration.ZERO : POLL_WAIT);
-                return true;
-            })));
-            return false;
+            partitions().stream().filter(begun::add).forEach(it -> threads.execute(() -> follow(it)));
+            failures.remove(-1);
+            Threads.pause(LOOK_MS);
         });
     }
 
-    /** Runs a step until it returns false, with pauses after failures. */
-    private void repeat(int partition, BooleanSupplier step) {
+    private void follow(int partition) {
+        // Only an answer ends a failure, so a health check should not have to wait for one.
+        repeat(partition, () -> read(partition, failures.containsKey(partition) ? Duration.ZERO : POLL_WAIT));
+    }
+
+    /** Runs a step until the reader is closed, with pauses after failures. */
+    private void repeat(int partition, Runnable step) {
         int count = 0;
-        for (boolean goesOn = true; goesOn && !isClosed;) {
+        while (!isClosed) {
             try {
-                goesOn = step.getAsBoolean();
+                step.run();
                 failures.remove(partition);
                 count = 0;
             } catch (RuntimeException | Error thrown) {

@@ -643,6 +643,14 @@ public abstract sealed class Operations permits Quorate {
     }
 
     /**
+     * Raises the number of partitions while requests go on. No instance moves, and the number never falls.
+     * A repeat changes nothing.
+     */
+    public Requests.AddPartitions addPartitions() {
+        return new Requests.AddPartitions(caller());
+    }
+
+    /**
      * Moves all leaderships away from a node and keeps them away, so that it can be stopped without a gap.
      * With <code>undo</code>, the node may lead again.
      *
@@ -659,8 +667,8 @@ public abstract sealed class Operations permits Quorate {
     }
 
     /**
-     * Says what takes the room on the disk of the node that receives the request. All nodes have the same
-     * instances.
+     * Says what takes the room on the disk of the node that receives the request, for the partitions that
+     * this node holds.
      */
     public Requests.GetStorage getStorage() {
         return new Requests.GetStorage(caller());
@@ -700,6 +708,14 @@ public abstract sealed class Operations permits Quorate {
         return new Requests.ReplaceNode(caller())
                 .set(Request.Place.PATH, "node_id", nodeId)
                 .set(Request.Place.BODY, "address", address);
+    }
+
+    /**
+     * Says on how many nodes each partition lives, in all tenants. Replicas then move while requests go
+     * on. A repeat changes nothing.
+     */
+    public Requests.SetReplicas setReplicas() {
+        return new Requests.SetReplicas(caller());
     }
 
     /**
@@ -1678,6 +1694,42 @@ public abstract sealed class Operations permits Quorate {
         return new Requests.UnclaimTaskByNode(caller())
                 .set(Request.Place.PATH, "instance_key", instanceKey)
                 .set(Request.Place.PATH, "node", node);
+    }
+
+    /**
+     * Creates a tenant, and answers with its root token. All nodes must run.
+     *
+     * @param name Up to 32 small letters, digits and hyphens.
+     */
+    public Requests.CreateTenant createTenant(String name) {
+        return new Requests.CreateTenant(caller())
+                .set(Request.Place.BODY, "name", name);
+    }
+
+    /** Lists the tenants that were created by a command. */
+    public Requests.ListTenants listTenants() {
+        return new Requests.ListTenants(caller());
+    }
+
+    /**
+     * Ends a tenant for good. Each node moves its data into the folder <code>removed</code>. A repeat
+     * changes nothing.
+     *
+     * @param name Its name.
+     */
+    public Requests.RemoveTenant removeTenant(String name) {
+        return new Requests.RemoveTenant(caller())
+                .set(Request.Place.PATH, "name", name);
+    }
+
+    /**
+     * Gives a tenant a new root token. The old one stops working.
+     *
+     * @param name Its name.
+     */
+    public Requests.RenewTenant renewTenant(String name) {
+        return new Requests.RenewTenant(caller())
+                .set(Request.Place.PATH, "name", name);
     }
 
     /** Gives the next lines of an export. The audit records that. */

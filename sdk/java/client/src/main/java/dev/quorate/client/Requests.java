@@ -3136,6 +3136,36 @@ public final class Requests {
     }
 
     /**
+     * Raises the number of partitions while requests go on. No instance moves, and the number never falls.
+     * A repeat changes nothing.
+     */
+    public static final class AddPartitions
+            extends Call<AddPartitions, Api.GetStatusReply> {
+        private static final Route ROUTE = Route.of(
+                "POST",
+                "/v1/cluster/partitions",
+                Route.Trait.JSON_BODY,
+                Route.Trait.SLOW);
+
+        AddPartitions(Caller caller) {
+            super(caller, ROUTE, Api.GetStatusReply.class);
+        }
+
+        /** How many there shall be in all, at most 256. */
+        public AddPartitions count(int value) {
+            return set(Place.BODY, "count", value);
+        }
+
+        /**
+         * How long the answer waits until the new ones take instances, at most 10 minutes. The change goes on
+         * after that.
+         */
+        public AddPartitions waitUpTo(Duration value) {
+            return set(Place.BODY, "wait_ms", value);
+        }
+    }
+
+    /**
      * Moves all leaderships away from a node and keeps them away, so that it can be stopped without a gap.
      * With <code>undo</code>, the node may lead again.
      */
@@ -3168,8 +3198,8 @@ public final class Requests {
     }
 
     /**
-     * Says what takes the room on the disk of the node that receives the request. All nodes have the same
-     * instances.
+     * Says what takes the room on the disk of the node that receives the request, for the partitions that
+     * this node holds.
      */
     public static final class GetStorage
             extends Call<GetStorage, Api.GetStorageReply> {
@@ -3245,6 +3275,33 @@ public final class Requests {
          * that.
          */
         public ReplaceNode waitUpTo(Duration value) {
+            return set(Place.BODY, "wait_ms", value);
+        }
+    }
+
+    /**
+     * Says on how many nodes each partition lives, in all tenants. Replicas then move while requests go
+     * on. A repeat changes nothing.
+     */
+    public static final class SetReplicas
+            extends Call<SetReplicas, Api.GetStatusReply> {
+        private static final Route ROUTE = Route.of(
+                "POST",
+                "/v1/cluster/replicas",
+                Route.Trait.JSON_BODY,
+                Route.Trait.SLOW);
+
+        SetReplicas(Caller caller) {
+            super(caller, ROUTE, Api.GetStatusReply.class);
+        }
+
+        /** 3 or 5, or 0 for all nodes. Partition 0 of each tenant is always on all nodes. */
+        public SetReplicas count(int value) {
+            return set(Place.BODY, "count", value);
+        }
+
+        /** How long the answer waits for the end of the moves, at most 10 minutes. They go on after that. */
+        public SetReplicas waitUpTo(Duration value) {
             return set(Place.BODY, "wait_ms", value);
         }
     }
@@ -8593,6 +8650,54 @@ public final class Requests {
         /** How much of the standing the reply has; full if not set. One of: none, brief, full. */
         public UnclaimTaskByNode view(String value) {
             return set(Place.BODY, "view", value);
+        }
+    }
+
+    /** Creates a tenant, and answers with its root token. All nodes must run. */
+    public static final class CreateTenant
+            extends Call<CreateTenant, Api.TenantRoot> {
+        private static final Route ROUTE = Route.of("POST", "/v1/tenants", Route.Trait.JSON_BODY, Route.Trait.SLOW);
+
+        CreateTenant(Caller caller) {
+            super(caller, ROUTE, Api.TenantRoot.class);
+        }
+
+        /** The number of its partitions; 1 if it is not set. */
+        public CreateTenant partitions(int value) {
+            return set(Place.BODY, "partitions", value);
+        }
+    }
+
+    /** Lists the tenants that were created by a command. */
+    public static final class ListTenants
+            extends Call<ListTenants, Api.ListTenantsReply> {
+        private static final Route ROUTE = Route.of("GET", "/v1/tenants", Route.Trait.READ_ONLY);
+
+        ListTenants(Caller caller) {
+            super(caller, ROUTE, Api.ListTenantsReply.class);
+        }
+    }
+
+    /**
+     * Ends a tenant for good. Each node moves its data into the folder <code>removed</code>. A repeat
+     * changes nothing.
+     */
+    public static final class RemoveTenant
+            extends Call<RemoveTenant, Api.ListTenantsReply> {
+        private static final Route ROUTE = Route.of("POST", "/v1/tenants/{name}/remove", Route.Trait.JSON_BODY);
+
+        RemoveTenant(Caller caller) {
+            super(caller, ROUTE, Api.ListTenantsReply.class);
+        }
+    }
+
+    /** Gives a tenant a new root token. The old one stops working. */
+    public static final class RenewTenant
+            extends Call<RenewTenant, Api.TenantRoot> {
+        private static final Route ROUTE = Route.of("POST", "/v1/tenants/{name}/renew", Route.Trait.JSON_BODY);
+
+        RenewTenant(Caller caller) {
+            super(caller, ROUTE, Api.TenantRoot.class);
         }
     }
 

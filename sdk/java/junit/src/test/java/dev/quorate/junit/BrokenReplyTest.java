@@ -174,6 +174,19 @@ class BrokenReplyTest {
     }
 
     @Test
+    void aReaderThatFollowsReadsAnAddedPartitionFromItsBeginning() {
+        AtomicInteger looks = new AtomicInteger();
+        answer("/v1/cluster/status", 0, query -> "{\"partitions\": [{\"partition\": 0}%s]}"
+                .formatted(looks.getAndIncrement() == 0 ? "" : ", {\"partition\": 1}"));
+        answer("/v1/feed", 0, query -> query.contains("partition=1") && query.contains("after=0")
+                ? "{\"next_after\": 5, \"entries\": [{}]}" : "{}");
+        AtomicInteger facts = new AtomicInteger();
+        try (Feed feed = quorate.feed().start(fact -> facts.incrementAndGet())) {
+            Waiting.until(() -> facts.get() == 1 && feed.failure().isEmpty());
+        }
+    }
+
+    @Test
     void changesGoOnAfterTheLastCursor() {
         answer("/", 0, query -> {
             String cursor = query.equals("cursor=a") ? "b" : "a";
