@@ -7,6 +7,7 @@ mod log_model;
 mod state;
 mod directory;
 mod snapshot;
+mod growth;
 mod damage;
 mod healing;
 mod suite;
