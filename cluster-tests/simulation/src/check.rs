@@ -9,6 +9,7 @@ use engine::{
 };
 use raft_store::{HistoryRow, PAGE_ROWS_MAX, SKIPPED_INSTANCES, StateReader};
 
+use crate::clients::NAME;
 use crate::ledger::{Call, Kind, Ledger, Operation, Outcome, Purchase};
 use crate::report::Violation;
 
@@ -74,6 +75,7 @@ pub(crate) fn all(ledger: &Ledger, histories: &Histories, model: &Model) -> Foun
         found.extend(once(operation, histories.of(operation.instance)));
     }
     starts(ledger, histories, &mut found);
+    names(ledger, histories, &mut found);
     reads(ledger, histories, &mut found);
     dispatches(ledger, histories, &mut found);
     for (key, facts) in &histories.facts {
@@ -152,6 +154,31 @@ fn starts(ledger: &Ledger, histories: &Histories, found: &mut Found) {
         if !purchases.remove(&purchase.instance) {
             found
                 .push((Violation::Lost, format!("{} is not {}", purchase.name, purchase.instance)));
+        }
+    }
+}
+
+/// A business key or a request id has one instance in all partitions, and every answer has named it.
+fn names(ledger: &Ledger, histories: &Histories, found: &mut Found) {
+    let mut instances = BTreeMap::<_, Vec<Key>>::new();
+    for (key, facts) in &histories.facts {
+        let is_called = facts.iter().any(|row| {
+            matches!(&row.event, Event::Instance(InstanceEvent::Started(it)) if it.parent.is_some())
+        });
+        let name = facts.iter().find_map(|row| match &row.event {
+            Event::Variable(VariableEvent::Set(it)) => it.variables.get(NAME),
+            _ => None,
+        });
+        if let Some(name) = name.filter(|_| !is_called) {
+            instances.entry(name.to_text()).or_default().push(*key);
+        }
+    }
+    for (start, answer) in &ledger.answered {
+        let name = start.variables[NAME].to_text();
+        let keys = instances.get(&name).map_or(&[][..], Vec::as_slice);
+        if keys != [*answer] {
+            let violation = if keys.len() > 1 { Violation::Doubled } else { Violation::Lost };
+            found.push((violation, format!("{name} got {answer}, and has the instances {keys:?}")));
         }
     }
 }

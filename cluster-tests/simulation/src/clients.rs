@@ -24,6 +24,8 @@ use crate::world::World;
 pub(crate) const FILE: &[u8] = include_bytes!("purchase.bpmn");
 /// The name under which a file is deployed.
 const FILE_NAME: &str = "process.bpmn";
+/// The variable with a name that no other start has.
+pub(crate) const NAME: &str = "purchase";
 /// No purchase is started while so many are open.
 const OPEN_PURCHASES_MAX: usize = 6;
 
@@ -101,35 +103,78 @@ impl Client {
         }
     }
 
-    /// Starts a purchase. It is unique by its business key, or only by its request id.
     async fn start(&self) {
-        let (name, partition, has_key) = {
+        let start = self.new_start("purchase");
+        let name = start.variables[NAME].to_text();
+        if let Some(instance) = self.start_at_home(&start).await {
+            let purchase = Purchase { name, instance, payment: None, is_finished: false };
             let mut world = self.world.lock();
-            world.ledger.starts += 1;
-            (format!("purchase-{}", world.ledger.starts), world.any_partition(), world.chance(0.5))
-        };
-        let ask = Ask::Start(Start {
-            definition: "purchase".into(),
+            world.count(&Kind::Start.counted_as(), 1);
+            world.ledger.purchases.push(purchase);
+        }
+    }
+
+    /// A start that is unique by its business key, or only by its request id.
+    pub(crate) fn new_start(&self, definition: &str) -> Start {
+        let mut world = self.world.lock();
+        world.ledger.starts += 1;
+        let name = format!("{definition}-{}", world.ledger.starts);
+        Start {
+            definition: definition.into(),
             version: None,
-            business_key: has_key.then(|| name.clone()),
+            business_key: world.chance(0.5).then(|| name.clone()),
             initiator: Some("ann".into()),
             groups: None,
-            variables: Variables::from([("purchase".into(), name.as_str().into())]),
+            variables: Variables::from([(NAME.into(), name.as_str().into())]),
             request_id: Some(Uuid::new_v4()),
             at: None,
             view: View::Brief,
             ack_token: None,
             made: None,
             is_repeat: false,
-        });
-        let answer = self.insist(partition, &ask).await;
-        let Ok(AnswerBody::Reply(reply)) = answer else { panic!("{name} got {answer:?}") };
-        let Standing { instance, version, .. } = reply.standing;
-        let mut world = self.world.lock();
-        world.note(&format!("{name} is {instance}"));
-        world.count(&Kind::Start.counted_as(), 1);
-        world.ledger.hear(instance, version);
-        world.ledger.purchases.push(Purchase { name, instance, payment: None, is_finished: false });
+        }
+    }
+
+    /// Repeats a start. One with a business key gets a new request id, so that only the key counts.
+    pub(crate) async fn start_again(&self, start: &Start) {
+        let new_id = start.business_key.as_ref().map(|_| Uuid::new_v4());
+        self.start_at_home(&Start { request_id: new_id.or(start.request_id), ..start.clone() })
+            .await;
+    }
+
+    /// Brings a start to the homes of its name, as the server's router does, until its outcome is known.
+    /// None after a wrong answer.
+    pub(crate) async fn start_at_home(&self, start: &Start) -> Option<Key> {
+        let first = start.home(self.router.partitions()).expect("it has a request id");
+        let (name, mut next) = (start.variables[NAME].to_text(), None);
+        loop {
+            let answer = match next.take() {
+                Some((partition, home)) => {
+                    self.router.ask(partition, Ask::StartAt(home, start.clone()))
+                }
+                None => self.router.ask(first, Ask::Start(start.clone())),
+            };
+            let answer = answer.await.map(|it| it.body);
+            let mut world = self.world.lock();
+            match answer {
+                Ok(AnswerBody::NextHome { partition, home }) => {
+                    world.see_start_sent_on();
+                    next = Some((partition, home));
+                }
+                Ok(AnswerBody::Reply(reply)) => {
+                    let Standing { instance, version, .. } = reply.standing;
+                    world.note(&format!("{name} is {instance}"));
+                    world.ledger.hear(instance, version);
+                    world.ledger.answered.push((start.clone(), instance));
+                    return Some(instance);
+                }
+                Err(Failure::Unavailable { .. }) => {}
+                wrong => {
+                    world.violate(Violation::Lost, format!("the start of {name} got {wrong:?}"));
+                    return None;
+                }
+            }
+        }
     }
 
     /// Reads a purchase, and does one of the things that it waits for.

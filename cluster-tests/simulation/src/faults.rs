@@ -91,7 +91,8 @@ impl Cluster {
 
     fn begin(&mut self, fault: Fault, node: NodeId, until_ms: u64) {
         let world = &self.world.clone();
-        let machine = self.machines.get_mut(&node).expect("every node has a machine");
+        // A node that has just been added gets its machine with the next step.
+        let Some(machine) = self.machines.get_mut(&node) else { return };
         match fault {
             Fault::Kill => machine.kill(world, until_ms),
             Fault::KillAll => self.machines.values_mut().for_each(|it| it.kill(world, until_ms)),
@@ -129,7 +130,7 @@ impl Cluster {
         let partition = self.world.lock().any_partition();
         let lives = self.machines.values().filter_map(|it| it.life.as_ref());
         for (timeline, node) in lives.filter(|(_, node)| node.is_open()) {
-            let raft = node.raft(partition).clone();
+            let Ok(raft) = node.raft(partition) else { continue };
             timeline.runtime.spawn(async move { raft.trigger().transfer_leader(to).await });
         }
     }
@@ -159,10 +160,11 @@ async fn make_voters(router: Router, voters: BTreeSet<NodeId>) {
     let partitions = router.world.lock().partitions;
     for partition in (0..partitions).map(Partition) {
         let work = serve((partition, voters.clone()), |node, (partition, voters)| async move {
+            let raft = node.raft(partition).map_err(|_| node.elsewhere(partition))?;
             let nodes = voters.iter().map(|id| (*id, Peer::default())).collect();
             for change in [ChangeMembers::AddNodes(nodes), ChangeMembers::ReplaceAllVoters(voters)]
             {
-                if node.raft(partition).change_membership(change, false).await.is_err() {
+                if raft.change_membership(change, false).await.is_err() {
                     return Err(node.elsewhere(partition));
                 }
             }

@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use actors::request::Start;
 use bpmn::ElementIndex;
 use engine::{Key, Warning};
 use uuid::Uuid;
 
 #[derive(Default)]
 pub(crate) struct Ledger {
-    /// Number of purchases whose start was sent.
+    /// Number of the starts that were sent, without their repeats.
     pub(crate) starts: u64,
+    /// Each acknowledged start or repeat, with the instance that its answer named.
+    pub(crate) answered: Vec<(Start, Key)>,
     /// The purchases whose start was acknowledged.
     pub(crate) purchases: Vec<Purchase>,
     pub(crate) operations: Vec<Operation>,

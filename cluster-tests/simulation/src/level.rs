@@ -34,7 +34,8 @@ impl Cluster {
 
 async fn raise(router: &Router, partition: Partition) {
     let work = serve(partition, |node, partition| async move {
-        let written = node.raft(partition).client_write(Payload::raising(engine::LEVEL)).await;
+        let raft = node.raft(partition).map_err(|_| node.elsewhere(partition))?;
+        let written = raft.client_write(Payload::raising(engine::LEVEL)).await;
         written.map(drop).map_err(|_| node.elsewhere(partition))
     });
     while router.at_leader(partition, "level", work.clone()).await.is_err() {}

@@ -19,6 +19,7 @@ mod clients;
 mod ledger;
 mod check;
 mod payments;
+mod growth;
 
 // These files of the server need nothing else of it, so the simulation runs them as they are.
 #[path = "../../../crates/cluster/src/raft/append.rs"]
@@ -29,6 +30,10 @@ mod barrier;
 #[path = "../../../crates/reads/src/store.rs"]
 #[expect(unreachable_pub, reason = "it is public in its own crate")]
 mod store;
+
+// The server's `roster.rs` names these two modules.
+extern crate self as reads;
+use growth::stand_ins::{config, request};
 
 use std::process::ExitCode;
 

@@ -13,17 +13,18 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use raft_store::{
-    NodeId, Peer, Snapshot, SnapshotChunk, SnapshotData, SnapshotMeta, TypeConfig, Vote,
+    NodeId, Peer, Raft, Snapshot, SnapshotChunk, SnapshotData, SnapshotMeta, TypeConfig, Vote,
 };
 
 use crate::append;
 use crate::network::{self, Serve, Unanswered, serve};
-use crate::node::Node;
+use crate::node::{NOT_HERE, Node};
 use crate::report::Violation;
 use crate::world::World;
 
 /// How long another node may take to answer.
 const TIMEOUT: Duration = Duration::from_millis(500);
+const TOO_OLD: &str = "the candidate lacks entries that this node once had";
 
 type Called<T> = Result<T, RPCError<TypeConfig>>;
 
@@ -71,7 +72,7 @@ impl RaftNetworkV2<TypeConfig> for Links {
         let what = format!("{} appends {} after {after:?}", request.vote, request.entries.len());
         let work = serve((self.partition, request), |node, (partition, mut request)| async move {
             append::admit(&mut request)?;
-            node.raft(partition).append_entries(request).await.map_err(|error| error.to_string())
+            node.raft(partition)?.append_entries(request).await.map_err(text)
         });
         self.call(&what, work).await
     }
@@ -83,7 +84,7 @@ impl RaftNetworkV2<TypeConfig> for Links {
     ) -> Called<VoteResponse<TypeConfig>> {
         let what = format!("vote for {}", request.vote);
         let work = serve((self.partition, request), |node, (partition, request)| async move {
-            node.raft(partition).vote(request).await
+            supporting(&node, partition, &request)?.vote(request).await.map_err(text)
         });
         self.call(&what, work).await
     }
@@ -95,7 +96,7 @@ impl RaftNetworkV2<TypeConfig> for Links {
     ) -> Called<VoteResponse<TypeConfig>> {
         let what = format!("pre-vote for {}", request.vote);
         let work = serve((self.partition, request), |node, (partition, request)| async move {
-            node.raft(partition).pre_vote(request).await
+            supporting(&node, partition, &request)?.pre_vote(request).await.map_err(text)
         });
         self.call(&what, work).await
     }
@@ -106,7 +107,11 @@ impl RaftNetworkV2<TypeConfig> for Links {
         _: RPCOption,
     ) -> Called<TransferLeaderResponse<TypeConfig>> {
         let work = serve((self.partition, request), |node, (partition, request)| async move {
-            node.raft(partition).handle_transfer_leader(request).await
+            let group = node.replica(partition).ok_or(NOT_HERE)?;
+            if *request.to_node_id() == node.id && !node.may_stand(&group) {
+                return Err(TOO_OLD.to_owned());
+            }
+            group.raft.handle_transfer_leader(request).await.map_err(text)
         });
         self.call("transfer", work).await
     }
@@ -131,13 +136,31 @@ impl RaftNetworkV2<TypeConfig> for Links {
     }
 }
 
+/// The group of a node that may answer this candidate, as `raft/serve.rs` decides.
+fn supporting(
+    node: &Node,
+    partition: Partition,
+    request: &VoteRequest<TypeConfig>,
+) -> Result<Raft, &'static str> {
+    let raft = node.raft(partition)?;
+    if !node.votes(node.id) {
+        return Err("the node does not vote yet");
+    }
+    node.store.may_support(partition, request.last_log_id).then_some(raft).ok_or(TOO_OLD)
+}
+
+fn text(error: impl ToString) -> String {
+    error.to_string()
+}
+
 async fn install(
     node: Arc<Node>,
     (partition, vote, meta, chunks): (Partition, Vote, SnapshotMeta, Vec<SnapshotChunk>),
 ) -> Result<SnapshotResponse<TypeConfig>, Box<dyn Error + Send + Sync>> {
+    let raft = node.raft(partition)?;
     let mut receiver = node.store.receive_snapshot(partition)?;
     chunks.iter().try_for_each(|chunk| receiver.push(chunk))?;
     let snapshot = Snapshot { meta, snapshot: receiver.finish()? };
     node.world.lock().count("snapshots received", 1);
-    Ok(node.raft(partition).install_full_snapshot(vote, snapshot).await?)
+    Ok(raft.install_full_snapshot(vote, snapshot).await?)
 }

@@ -40,6 +40,8 @@ pub(crate) enum Violation {
     WrongCopy,
     /// A record was proposed that the level of its partition does not allow.
     AboveLevel,
+    /// A removed node still votes, a replica lacks what all must have, or a dropped one has left rows.
+    Misplaced,
     /// A node ended itself, or refused to start.
     NodeStopped,
     /// Some code panicked.

@@ -2,7 +2,7 @@
 //! partitions. It stays with a leader as long as that answers, even if another one was elected.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
 use actors::ports::Peers;
@@ -13,6 +13,7 @@ use raft_store::NodeId;
 use tokio::time::Instant;
 
 use crate::network::{self, Serve, serve};
+use crate::node::Node;
 use crate::world::World;
 
 /// How long one node may take to answer.
@@ -23,12 +24,14 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) struct Router {
     pub(crate) world: World,
     from: NodeId,
+    /// The node whose actors use it.
+    pub(crate) node: Weak<Node>,
     leaders: Mutex<BTreeMap<Partition, NodeId>>,
 }
 
 impl Router {
     pub(crate) fn new(world: &World, from: NodeId) -> Self {
-        Self { world: world.clone(), from, leaders: Mutex::default() }
+        Self { world: world.clone(), from, node: Weak::new(), leaders: Mutex::default() }
     }
 
     /// Tries one node after the other. It fails with `Unavailable` if none gives a final answer.
@@ -69,6 +72,15 @@ impl Router {
 impl Peers for Router {
     fn partitions(&self) -> u16 {
         self.world.lock().partitions
+    }
+
+    fn planned_partitions(&self) -> u16 {
+        self.node.upgrade().expect("only the actors of a node ask").refresh().planned()
+    }
+
+    fn open_partitions(&self) -> BoxFuture<'_, Result<u16, Failure>> {
+        let node = self.node.upgrade().expect("only the actors of a node ask");
+        Box::pin(async move { Ok(node.newest_layout().await?.partitions()) })
     }
 
     fn install(&self, partition: Partition, install: Install) -> BoxFuture<'_, Result<(), String>> {

@@ -36,21 +36,28 @@ pub(crate) struct Cluster {
     pub(crate) change: Option<JoinHandle<()>>,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Course {
+    Purchases,
+    /// Purchases, while replicas move and partitions are added.
+    Growth,
+    Payments,
+}
+
 /// Runs a seed. The nodes have their folders in the current one.
-pub(crate) fn run(seed: u64, is_verbose: bool, pays: bool) -> Report {
+pub(crate) fn run(seed: u64, is_verbose: bool, course: Course) -> Report {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         usual(panic);
         PANICS.lock().expect("nothing panics here").push(panic.to_string().replace('\n', " "));
     }));
-    let world = World::new(seed, is_verbose);
+    let world = World::new(seed, is_verbose, course == Course::Growth);
     let machines = world.lock().nodes.iter().map(|id| (*id, Machine::new(*id))).collect();
     let mut cluster =
         Cluster { world: world.clone(), machines, outside: Timeline::new(0), change: None };
-    if pays {
-        crate::payments::run(&mut cluster);
-    } else {
-        purchases(&mut cluster, seed);
+    match course {
+        Course::Purchases | Course::Growth => purchases(&mut cluster, seed),
+        Course::Payments => crate::payments::run(&mut cluster),
     }
     let mut world = world.lock();
     let seconds = world.now_ms / 1_000;
@@ -59,19 +66,26 @@ pub(crate) fn run(seed: u64, is_verbose: bool, pays: bool) -> Report {
 }
 
 /// People take purchases through `purchase.bpmn`. Of three seeds, one has the newest level from the
-/// beginning, one gets it during the faults, and one keeps the first level.
+/// beginning, one gets it during the faults, and one keeps the first level. A cluster that grows needs
+/// the newest one.
 fn purchases(cluster: &mut Cluster, seed: u64) {
     let world = cluster.world.clone();
+    let grows = world.lock().growth.is_on;
     cluster.found();
-    if seed % 3 == 1 {
+    if grows || seed % 3 == 1 {
         cluster.raise_level();
     }
     cluster.deploy(clients::FILE);
+    if grows {
+        cluster.deploy_for_growth();
+    }
     let model = clients::model(clients::FILE, "purchase");
     let mut tasks: Vec<_> = (0..PEOPLE)
         .map(|_| cluster.outside.runtime.spawn(Client::new(&world).person(model.clone())))
         .collect();
-    if seed % 3 == 2 {
+    if grows {
+        tasks.extend(cluster.grow());
+    } else if seed % 3 == 2 {
         tasks.push(cluster.raise_level_after(FAULTS_MS / 4..FAULTS_MS * 3 / 4));
     }
     cluster.outside.runtime.spawn(Client::new(&world).worker());
@@ -91,8 +105,9 @@ impl Cluster {
         for partition in self.partitions() {
             let founder = &self.machines[&self.world.lock().any_node()];
             let (timeline, node) = founder.life.as_ref().expect("all nodes run");
-            let (raft, members) = (node.raft(partition).clone(), members.clone());
-            timeline.runtime.spawn(async move { raft.initialize(members).await });
+            let (group, members) = (node.replica(partition), members.clone());
+            let group = group.expect("all nodes begin with all partitions");
+            timeline.runtime.spawn(async move { group.raft.initialize(members).await });
         }
     }
 
@@ -127,9 +142,12 @@ impl Cluster {
     pub(crate) fn heal(&mut self, tasks: &[JoinHandle<()>]) -> Histories {
         let is_whole = self.wait("not all has healed", |cluster| {
             let is_done = tasks.iter().chain(&cluster.change).all(JoinHandle::is_finished);
-            is_done && cluster.is_at_rest()
+            is_done && cluster.is_laid_out() && cluster.is_at_rest()
         });
         self.compare();
+        if !self.world.lock().has_violations() {
+            self.check_replicas();
+        }
         self.histories(is_whole)
     }
 
@@ -162,6 +180,9 @@ impl Cluster {
         }
         let mut world = self.world.lock();
         self.machines.retain(|id, _| world.nodes.contains(id));
+        for id in &world.nodes {
+            self.machines.entry(*id).or_insert_with(|| Machine::new(*id));
+        }
         let (from_ms, until_ms) = (world.now_ms, world.now_ms + world.within(1..8));
         drop(world);
         self.machines.values_mut().for_each(|it| it.run(&self.world, from_ms, until_ms));
@@ -175,7 +196,7 @@ impl Cluster {
     }
 
     pub(crate) fn partitions(&self) -> impl Iterator<Item = Partition> + use<> {
-        (0..self.world.lock().partitions).map(Partition)
+        (0..self.world.lock().growth.layout.planned()).map(Partition)
     }
 
     /// The nodes that run.
@@ -183,11 +204,17 @@ impl Cluster {
         self.machines.values().filter_map(Machine::node).filter(|node| node.is_open())
     }
 
-    /// True if all nodes have applied the same, and no instance has anything left to do.
+    /// Those of them that have a replica of a partition.
+    fn holders(&self, partition: Partition) -> impl Iterator<Item = &Arc<Node>> {
+        self.nodes().filter(move |node| node.holds(partition))
+    }
+
+    /// True if all replicas have applied the same, and no instance has anything left to do.
     fn is_at_rest(&self) -> bool {
         let rests = |partition| {
-            let readers: Vec<_> = self.nodes().map(|node| node.store.reader(partition)).collect();
-            readers.len() == self.machines.len()
+            let readers =
+                Vec::from_iter(self.holders(partition).map(|it| it.store.reader(partition)));
+            self.nodes().count() == self.machines.len()
                 && readers.iter().all(|it| it.applied() == readers[0].applied())
                 && check::keys(&readers[0]).all(|key| {
                     readers[0].instance(key).is_ok_and(|it| it.is_none_or(|it| it.is_over()))
@@ -200,7 +227,7 @@ impl Cluster {
     fn compare(&self) {
         for partition in self.partitions() {
             let mut found = BTreeMap::new();
-            for node in self.nodes() {
+            for node in self.nodes().filter(|it| partition.0 < it.store.partitions()) {
                 let applied = node.store.reader(partition).applied().map(|id| id.index);
                 let mut digest = DefaultHasher::new();
                 node.store.all_rows(partition).expect("the state can be read").hash(&mut digest);
@@ -221,8 +248,9 @@ impl Cluster {
         let mut histories = Histories::default();
         histories.is_whole = is_whole;
         for partition in self.partitions() {
-            let readers = self.nodes().map(|node| node.store.reader(partition));
-            readers.max_by_key(|it| it.applied()).inspect(|reader| histories.read(reader));
+            let readers = self.holders(partition).map(|node| node.store.reader(partition));
+            let newest = readers.max_by_key(|it| it.applied());
+            newest.filter(|it| it.applied().is_some()).inspect(|reader| histories.read(reader));
         }
         histories
     }

@@ -11,7 +11,8 @@ use planted::Lapse;
 
 use crate::ledger::Kind;
 use crate::report::{Report, Totals, Violation};
-use crate::{payments, run};
+use crate::run::Course;
+use crate::{growth, payments, run};
 
 /// One fault for each law of the third party, by its name on the command line.
 const LAPSES: [(&str, Lapse); 3] = [
@@ -21,6 +22,8 @@ const LAPSES: [(&str, Lapse); 3] = [
 ];
 /// Tells a process, and `system.c` in it, which seed it runs.
 const SEED_VARIABLE: &str = "SIMULATION_SEED";
+/// One of so many seeds moves replicas and adds partitions.
+const GROWTH_EVERY: u64 = 4;
 /// Real time after which a seed counts as hanging.
 const SEED_TIME_MAX: Duration = Duration::from_secs(600);
 
@@ -42,6 +45,9 @@ pub(crate) struct Wish {
     /// Pay and refund orders in place of the purchases, and restore a backup in each seed
     #[arg(long)]
     payments: bool,
+    /// Move replicas and add partitions in every seed, not only in every fourth
+    #[arg(long, conflicts_with = "payments")]
+    growth: bool,
     /// Plant a fault in the engine, which the third party must notice
     #[arg(long, requires = "payments", value_parser = LAPSES.map(|(name, _)| name))]
     lapse: Option<String>,
@@ -63,7 +69,8 @@ pub(crate) fn main(wish: &Wish) -> ExitCode {
     for seed in first..=u64::MAX {
         let payments = if wish.payments { " --payments" } else { "" };
         let lapse = wish.lapse.as_ref().map(|it| format!(" --lapse {it}")).unwrap_or_default();
-        let arguments = format!("--seed {seed}{payments}{lapse}");
+        let growth = if wish.growth { " --growth" } else { "" };
+        let arguments = format!("--seed {seed}{payments}{growth}{lapse}");
         totals.add(&arguments, apart(seed, &arguments, wish.verbose, &library));
         let is_enough = match wish.seconds {
             Some(seconds) => began.elapsed().as_secs() >= seconds,
@@ -73,8 +80,9 @@ pub(crate) fn main(wish: &Wish) -> ExitCode {
             break;
         }
     }
-    let needed =
+    let mut needed =
         if wish.payments { payments::needed() } else { Kind::ALL.map(Kind::counted_as).into() };
+    needed.extend(growth::needed().into_iter().filter(|_| wish.growth));
     let problems = totals.problems(needed);
     println!("{}", totals.table(began.elapsed()));
     problems.iter().for_each(|problem| println!("- {problem}"));
@@ -88,7 +96,12 @@ fn here(seed: u64, wish: &Wish) -> ExitCode {
         eprintln!("the seed has not ended after {SEED_TIME_MAX:?}");
         std::process::abort();
     });
-    let run = || run::run(seed, wish.verbose, wish.payments);
+    let course = match wish.growth || seed.is_multiple_of(GROWTH_EVERY) {
+        _ if wish.payments => Course::Payments,
+        true => Course::Growth,
+        false => Course::Purchases,
+    };
+    let run = || run::run(seed, wish.verbose, course);
     let report = match LAPSES.iter().find(|(name, _)| Some(*name) == wish.lapse.as_deref()) {
         Some((_, lapse)) => planted::with(*lapse, run),
         None => run(),

@@ -11,6 +11,7 @@ use raft_store::NodeId;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
+use crate::growth::Growth;
 use crate::ledger::Ledger;
 use crate::network::Network;
 use crate::report::{Report, Violation};
@@ -26,7 +27,9 @@ pub(crate) struct Inner {
     pub(crate) faults_end_ms: u64,
     /// The endpoint fails until this time.
     pub(crate) endpoint_down_until_ms: u64,
+    /// The number that the cluster was founded with.
     pub(crate) partitions: u16,
+    pub(crate) growth: Growth,
     /// The nodes that callers try.
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) network: Network,
@@ -38,15 +41,19 @@ pub(crate) struct Inner {
 }
 
 impl World {
-    pub(crate) fn new(seed: u64, is_verbose: bool) -> Self {
+    pub(crate) fn new(seed: u64, is_verbose: bool, grows: bool) -> Self {
         let mut random = StdRng::seed_from_u64(seed);
-        let nodes = if random.random_bool(0.6) { 3 } else { 5 };
+        let (fewer, more) = if grows { (5, 6) } else { (3, 5) };
+        let nodes = Vec::from_iter(1..=if random.random_bool(0.6) { fewer } else { more });
+        let partitions = random.random_range(2..=3);
+        let has_zones = grows && random.random_bool(0.3);
         Self(Arc::new(Mutex::new(Inner {
             now_ms: 0,
             faults_end_ms: 0,
             endpoint_down_until_ms: 0,
-            partitions: random.random_range(2..=3),
-            nodes: (1..=nodes).collect(),
+            partitions,
+            growth: Growth::new(&nodes, partitions, grows, has_zones),
+            nodes,
             network: Network::default(),
             ledger: Ledger::default(),
             random,
@@ -90,7 +97,7 @@ impl Inner {
     }
 
     pub(crate) fn any_partition(&mut self) -> engine::Partition {
-        engine::Partition(self.random.random_range(0..self.partitions))
+        engine::Partition(self.random.random_range(0..self.growth.layout.partitions()))
     }
 
     /// Adds a line to the diary.

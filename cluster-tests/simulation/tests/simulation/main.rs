@@ -37,11 +37,25 @@ fn the_cluster_keeps_its_promises_under_faults() {
         "commands with unknown outcome",
         "facts about effects",
         "facts about waived debts",
+        "growth: partitions moved",
+        "growth: replicas dropped",
+        "growth: partitions added",
+        "growth: starts sent to a later home",
     ];
     for name in names {
         assert_ne!(row(&output, name), "0");
     }
     assert!(output.matches("| fault: ").count() >= 10, "too few kinds of faults:\n{output}");
+}
+
+#[test]
+#[ignore = "long"]
+fn long_replicas_move_and_partitions_are_added_under_faults() {
+    let (is_clean, output) = simulate(None, "--growth --from 1 --seeds 40");
+    assert!(is_clean, "{output}");
+    for name in ["nodes added", "nodes removed", "replicas opened above a floor", "signals heard"] {
+        assert_ne!(row(&output, &format!("growth: {name}")), "0");
+    }
 }
 
 #[test]
@@ -68,9 +82,10 @@ fn each_law_of_the_third_party_finds_its_lapse() {
 #[test]
 fn a_seed_repeats_exactly_and_another_one_differs() {
     let digest = |seed| row(&simulate(None, &format!("--seed {seed}")).1, "digest").to_owned();
-    let first = digest(11);
-    assert_eq!(digest(11), first);
-    assert_ne!(digest(12), first);
+    // This seed moves replicas and adds partitions.
+    let first = digest(12);
+    assert_eq!(digest(12), first);
+    assert_ne!(digest(11), first);
 }
 
 #[test]
