@@ -75,7 +75,8 @@ impl Cluster {
             free.chunks(3).map(|p| Ports { client: p[0], peer: p[1], admin: p[2] }).collect();
         let servers = free.chunks(3).map(|_| Mutex::new(None)).collect();
         let prepared = Mutex::new((1..=settings.nodes as u64).map(|it| (it, true)).collect());
-        let id = format!("test-{}", uuid::Uuid::now_v7());
+        let id =
+            settings.id.map_or_else(|| format!("test-{}", uuid::Uuid::now_v7()), str::to_owned);
         let reaper = reaper(&folder, keep);
         if keep {
             eprintln!("cluster {id} in {}", folder.display());
@@ -122,7 +123,7 @@ impl Cluster {
         self.prepared.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    /// Number of partitions.
+    /// Number of partitions with which it was founded.
     #[must_use]
     pub fn partitions(&self) -> u16 {
         self.settings.partitions

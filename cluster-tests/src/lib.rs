@@ -23,6 +23,7 @@ pub mod third_party;
 pub mod ledger;
 pub mod history;
 pub mod replicas;
+pub mod placement;
 pub mod workload;
 pub mod chaos;
 pub mod checker;

@@ -1,4 +1,7 @@
-//! Reads the data of each node at the end, through its API and without the other nodes.
+//! Reads the data of each node at the end, through its API.
+//!
+//! A node answers from its own replicas, and asks a holder for the partitions that it lacks. So all nodes must
+//! show the same, and every replica is read once no partition moves.
 
 use std::collections::BTreeMap;
 

@@ -8,6 +8,8 @@ use std::path::Path;
 /// Settings of a cluster. For everything else the server uses its defaults.
 #[derive(Debug, Clone)]
 pub struct Settings {
+    /// The id of the cluster. Without one, it gets a new id.
+    pub id: Option<&'static str>,
     /// Number of nodes.
     pub nodes: usize,
     /// Number of nodes that may be added later.
@@ -29,7 +31,7 @@ impl Settings {
         let extra = extra.map(|(key, value)| ("raft", key, value.to_owned())).to_vec();
         let quiet = ("log", "level", "\"info,openraft=error\"".to_owned());
         let extra = extra.into_iter().chain([quiet]).collect();
-        Self { nodes, spare: 0, partitions: 2, extra, host: |_| Ipv4Addr::LOCALHOST }
+        Self { id: None, nodes, spare: 0, partitions: 2, extra, host: |_| Ipv4Addr::LOCALHOST }
     }
 
     /// The same with one more setting.
@@ -63,6 +65,12 @@ impl Settings {
         self.partitions = partitions;
         self
     }
+
+    /// The same, but all nodes hold every partition, however many they are.
+    #[must_use]
+    pub fn everything_everywhere(self) -> Self {
+        self.with("cluster", "replicas", 0)
+    }
 }
 
 /// The ports of one node.
@@ -93,17 +101,18 @@ pub(crate) fn file(
         Vec::from_iter(keys.map(|(_, key, value)| format!("{key} = {value}\n"))).concat()
     };
     let mut text = format!(
-        "[node]\nid = {id}\ndata = {data:?}\n{}\n[cluster]\nid = \"{cluster}\"\npartitions = {}\npeers = [{}]\n\n\
+        "[node]\nid = {id}\ndata = {data:?}\n{}\n[cluster]\nid = \"{cluster}\"\npartitions = {}\npeers = [{}]\n{}\n\
          [listen]\nclient = \"127.0.0.1:{}\"\npeer = \"127.0.0.1:{}\"\nadmin = \"127.0.0.1:{}\"\n",
         lines("node"),
         settings.partitions,
         peers.join(", "),
+        lines("cluster"),
         mine.client,
         mine.peer,
         mine.admin,
     );
     let sections: BTreeSet<&str> = settings.extra.iter().map(|(section, _, _)| *section).collect();
-    for section in sections.into_iter().filter(|it| *it != "node") {
+    for section in sections.into_iter().filter(|it| !["node", "cluster"].contains(it)) {
         let _always = write!(text, "\n[{section}]\n{}", lines(section));
     }
     text

@@ -296,7 +296,7 @@ impl Worker {
 }
 
 /// The part of an answer that the history records.
-fn res(reply: &v1::CommandReply) -> Res {
+pub(crate) fn res(reply: &v1::CommandReply) -> Res {
     Res {
         partition: reply.position.map(|position| position.partition),
         log_index: reply.position.map(|position| position.index),

@@ -14,6 +14,8 @@ use planted::Bug;
 
 /// Faults of a round in a long run. The start and the checks of a round take as long as a few faults.
 const ROUND_FAULTS: usize = 30;
+/// One of so many rounds of a long run grows.
+const GROWING_EVERY: u64 = 4;
 /// Faults of a round in the search for a planted bug, which shall end soon.
 const SEARCH_FAULTS: usize = 4;
 /// A planted bug must be found within this time.
@@ -76,6 +78,9 @@ struct Faults {
     /// Ends once so many faults have struck, and fails if they have not: kill=2000,power-cut=300.
     #[arg(long, value_delimiter = ',', value_parser = family)]
     until: Vec<(String, usize)>,
+    /// Nodes, replicas and partitions change during the faults of every round, not only of every fourth.
+    #[arg(long)]
+    growing: bool,
 }
 
 fn plan(text: &str) -> serde_json::Result<Plan> {
@@ -142,8 +147,9 @@ fn carry_out(Arguments { what, report, clusters, seed }: Arguments) -> Result<()
     if wrong.is_empty() { Ok(()) } else { Err(wrong.join("\n")) }
 }
 
-fn faults(run: &Run, seed: u64, Faults { hours, only, until }: &Faults) -> Outcome {
-    let (deck, since) = (Deck::new(only, seed, ROUND_FAULTS), Instant::now());
+fn faults(run: &Run, seed: u64, Faults { hours, only, until, growing }: &Faults) -> Outcome {
+    let every = if *growing { 1 } else { GROWING_EVERY };
+    let (deck, since) = (Deck::new(only, seed, ROUND_FAULTS).growing_every(every), Instant::now());
     for (family, _) in until {
         if !deck.cards().iter().any(|it| it.starts_with(family) && Fault::named(it).is_possible()) {
             return Err(format!("no fault {family} can strike; change --until or --only"));

@@ -1,7 +1,8 @@
 //! The list of faults. Each one strikes, lasts a while and is lifted. It may leave nodes down: the
 //! round starts them again.
 //!
-//! Each fault begins on a healthy cluster, and only those of `site.rs` may lose acknowledged commands.
+//! Each fault begins on a healthy cluster, and only those of `site.rs` may lose acknowledged commands. No other
+//! fault may take the log of more than one node for good: with three replicas, two could be a majority.
 
 use std::time::Duration;
 
@@ -32,7 +33,7 @@ pub struct Fault {
     /// Its name in plans and reports. The first words name its family.
     pub name: &'static str,
     pub(super) needs: Option<Need>,
-    /// It gets the members: first the leader of a partition, then the others in a random order.
+    /// It gets the members: first the leader of a partition, then its other nodes, then the rest.
     pub(super) strike: for<'a> fn(&'a mut Rig, &'a [u64]) -> LocalBoxFuture<'a, Step>,
 }
 
@@ -127,9 +128,10 @@ fn both_ways(nodes: &[u64]) -> Vec<Direction> {
     [outward(nodes), inward(nodes)].concat()
 }
 
-/// Sends a signal to all of them first, so that none sees what happens to another.
+/// Sends a signal to all of them first, so that none sees what happens to another. One may have left.
 fn signal(rig: &Rig, nodes: &[u64], signal: Signal) {
-    nodes.iter().for_each(|node| rig.cluster.signal(*node, signal));
+    let running = nodes.iter().filter(|it| rig.leaving != Some(**it) || !rig.has_left.get());
+    running.for_each(|node| rig.cluster.signal(*node, signal));
 }
 
 async fn kill(rig: &mut Rig, nodes: &[u64]) -> Step {
@@ -159,9 +161,9 @@ async fn kill_while_starting(rig: &mut Rig, node: u64) -> Step {
 }
 
 async fn pause(rig: &mut Rig, node: u64) -> Step {
-    rig.cluster.signal(node, Signal::STOP);
+    signal(rig, &[node], Signal::STOP);
     rig.hold(150..3_000).await;
-    rig.cluster.signal(node, Signal::CONT);
+    signal(rig, &[node], Signal::CONT);
     Ok(())
 }
 
@@ -262,7 +264,9 @@ async fn wipe(rig: &mut Rig, node: u64, others: &[u64]) -> Step {
 /// Only two nodes have the newest commands. The keeper dies, and the witness loses its disk. The
 /// witness must help the third node neither to lead nor to commit.
 async fn wipe_witness(rig: &mut Rig, [keeper, witness, behind]: [u64; 3]) -> Step {
-    rig.proxies.cut(both_ways(&[behind, keeper, witness]));
+    let mut all = Vec::from_iter(rig.seats.keys().copied());
+    all.sort_by_key(|it| *it != behind);
+    rig.proxies.cut(both_ways(&all));
     rig.serve(15).await?;
     kill(rig, &[keeper, witness]).await?;
     rig.proxies.reset(behind);
@@ -312,9 +316,9 @@ async fn replace_and_kill(rig: &mut Rig, nodes: &[u64]) -> Step {
     changed
 }
 
-/// Links are cut one way while a fourth node joins, and while the leader leaves.
+/// Links are cut one way while one more node joins, and while the leader leaves.
 async fn add_and_remove(rig: &mut Rig, nodes: &[u64]) -> Step {
-    let (node_id, address) = new_node(rig).await;
+    let (node_id, address) = rig.new_node().await;
     let add = v1::AddNodeRequest { node_id, address, wait_ms: 0 };
     change(rig, add, async |rig| cut(rig, outward(nodes)).await).await?;
     let _old = rig.seats.remove(&nodes[0]);
@@ -325,16 +329,8 @@ async fn add_and_remove(rig: &mut Rig, nodes: &[u64]) -> Step {
 }
 
 async fn replacement(rig: &mut Rig, old: u64) -> v1::ReplaceNodeRequest {
-    let (new_node_id, address) = new_node(rig).await;
+    let (new_node_id, address) = rig.new_node().await;
     v1::ReplaceNodeRequest { node_id: old, new_node_id, address, wait_ms: 0 }
-}
-
-/// Starts an empty node. Returns its number and the address for its peers.
-async fn new_node(rig: &mut Rig) -> (u64, String) {
-    let node = rig.cluster.prepare_node();
-    rig.seat(node).await;
-    rig.start(node);
-    (node, rig.seats[&node].proxy.to_string())
 }
 
 /// Gives an order once, and lets another fault strike while the cluster carries it out. In the end,

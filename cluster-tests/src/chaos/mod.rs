@@ -12,6 +12,7 @@ mod rig;
 mod bits;
 mod site;
 mod faults;
+mod growth;
 mod round;
 mod run;
 pub mod report;

@@ -104,6 +104,8 @@ fn sums(sum: &Tally) -> String {
         ("faults of all kinds", sum.struck("")),
         ("faults that were skipped", sum.skipped.values().sum()),
         ("rounds", sum.rounds),
+        ("moves of partitions", sum.moves),
+        ("partitions that were added", sum.added_partitions),
         ("acknowledged operations", sum.acknowledged.values().sum()),
         ("operations with an unknown outcome", sum.unknown),
         ("instances that were replayed", sum.instances),
@@ -114,11 +116,13 @@ fn sums(sum: &Tally) -> String {
         let [struck, skipped] = [&sum.faults, &sum.skipped].map(|it| it.get(fault.name));
         format!("`{}` | {} | {}", fault.name, struck.unwrap_or(&0), skipped.unwrap_or(&0))
     });
+    let orders = sum.orders.iter().map(|(name, count)| format!("`{name}` | {count}"));
     let operations = sum.acknowledged.iter().map(|(name, count)| format!("`{name}` | {count}"));
     [
         table("all runs | count", figures.map(|(what, count)| format!("{what} | {count}"))),
         table("violation", sum.violations.iter().map(|it| it.replace('|', "/"))),
         table("fault | struck | skipped", faults),
+        table("order during a fault | carried out", orders),
         table("operation | acknowledged", operations),
     ]
     .concat()

@@ -1,5 +1,6 @@
 //! A cluster with everything that faults take hold of: proxies, disks, networks and clocks.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -8,10 +9,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use rand::rngs::StdRng;
-use rand::seq::SliceRandom as _;
+use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use rand::{Rng as _, SeedableRng as _};
 
 use super::disk::Disk;
+use super::growth;
 use super::machine::Need;
 use super::network::{self, Namespace};
 use super::proxy::Proxies;
@@ -30,6 +32,8 @@ pub(super) const HEAL_MAX: Duration = Duration::from_secs(30);
 const SNAPSHOT_BYTES: u64 = 64 * 1024;
 /// Exit code of a node whose write or sync has failed.
 pub(super) const STORAGE_FAILED: i32 = 70;
+/// Exit code of a node that was removed.
+const REMOVED: i32 = 78;
 /// Pause between two looks at a condition.
 const LOOK_PAUSE: Duration = Duration::from_millis(30);
 /// Wait of a client between two operations.
@@ -49,7 +53,7 @@ pub(super) struct Seat {
 
 /// The cluster of a round.
 pub(super) struct Rig {
-    /// The members. Their disks are unmounted before the cluster removes its folder.
+    /// The members, with one that leaves. Their disks are unmounted before the cluster removes its folder.
     pub(super) seats: BTreeMap<u64, Seat>,
     pub(super) cluster: Cluster,
     pub(super) proxies: Proxies,
@@ -58,6 +62,10 @@ pub(super) struct Rig {
     pub(super) random: StdRng,
     /// The node that may end with [`STORAGE_FAILED`], because a fault has hit its disk.
     pub(super) excused: Option<u64>,
+    /// The node that an order of a growing round removes. It may end with [`REMOVED`].
+    pub(super) leaving: Option<u64>,
+    /// True once it has.
+    pub(super) has_left: Cell<bool>,
     /// Where the backups go, if a fault needs them.
     pub(super) place: tempfile::TempDir,
     pub(super) generation: u64,
@@ -77,6 +85,10 @@ impl Rig {
             .with("raft", "balance_ms", 1_000)
             .with("raft", "snapshot_bytes", SNAPSHOT_BYTES)
             .with("raft", "keep_bytes", SNAPSHOT_BYTES / 4);
+        settings = match plan.growing {
+            true => settings.partitions(growth::FOUNDING_PARTITIONS),
+            false => settings.everything_everywhere(),
+        };
         let mut hub = Ipv4Addr::LOCALHOST;
         if plan.needs(Need::Networks) {
             network::make_hub();
@@ -102,6 +114,8 @@ impl Rig {
             shop,
             random,
             excused: None,
+            leaving: None,
+            has_left: Cell::new(false),
             place,
             generation: 1,
             lost_since: None,
@@ -125,9 +139,17 @@ impl Rig {
         self.seats.insert(node, seat);
     }
 
-    /// Numbers of the members.
+    /// Starts an empty node. Returns its number and the address for its peers.
+    pub(super) async fn new_node(&mut self) -> (u64, String) {
+        let node = self.cluster.prepare_node();
+        self.seat(node).await;
+        self.start(node);
+        (node, self.seats[&node].proxy.to_string())
+    }
+
+    /// Numbers of the members that stay.
     pub(super) fn members(&self) -> Vec<u64> {
-        self.seats.keys().copied().collect()
+        self.seats.keys().copied().filter(|it| self.leaving != Some(*it)).collect()
     }
 
     pub(super) fn disk(&self, node: u64) -> &Disk {
@@ -166,6 +188,9 @@ impl Rig {
             .env("QUORATE_LISTEN__PEER", self.cluster.peer_address(node))
             .env("QUORATE_LISTEN__ADMIN", self.cluster.admin(node).trim_start_matches("http://"))
             .envs(self.plan.bug.iter().map(|bug| (planted::VARIABLE, bug)));
+        if self.plan.growing && self.plan.seed % 3 == 0 {
+            command.env("QUORATE_NODE__ZONE", format!("zone-{}", node % 3));
+        }
         seat.clock.give_to(&mut command);
         command
     }
@@ -177,22 +202,32 @@ impl Rig {
         }
     }
 
-    /// The leader of a random partition, and then the other members in a random order.
-    pub(super) async fn cast(&mut self) -> Step<Vec<u64>> {
-        let partition = self.random.random_range(0..self.cluster.partitions());
-        let mut members = self.members();
-        members.shuffle(&mut self.random);
-        self.until("a partition has a leader", async || {
-            for node in &members {
-                let status = self.cluster.status(*node).await?;
-                if status.partitions.get(usize::from(partition))?.leader == Some(*node) {
-                    let others = members.iter().filter(|other| *other != node);
-                    return Some([node].into_iter().chain(others).copied().collect());
+    /// The leader of a random partition, then its other nodes, and then the rest, each in a random order.
+    /// A partition that moves is preferred. A node that leaves is among them only if `with_leaver`.
+    pub(super) async fn cast(&mut self, with_leaver: bool) -> Step<Vec<u64>> {
+        let mut seated = Vec::from_iter(self.seats.keys().copied());
+        let status = async || self.cluster.status(self.members()[0]).await;
+        let all = self.until("a node tells the status", status).await?.partitions;
+        let weight = |it: &proto::v1::PartitionStatus| if it.moves_to.is_empty() { 1 } else { 10 };
+        let chosen = all.choose_weighted(&mut self.random, weight).expect("there are partitions");
+        seated.shuffle(&mut self.random);
+        let led = async || {
+            for node in &seated {
+                let Some(status) = self.cluster.status(*node).await else { continue };
+                let mut all = status.partitions.into_iter();
+                let led =
+                    all.find(|it| it.partition == chosen.partition && it.leader == Some(*node));
+                if led.is_some() {
+                    return led;
                 }
             }
             None
-        })
-        .await
+        };
+        let led = self.until("a partition has a leader", led).await?;
+        let holds = |node: u64| led.replicas.iter().any(|it| it.node_id == node);
+        seated.sort_by_key(|it| (led.leader != Some(*it), !holds(*it)));
+        seated.retain(|it| with_leaver || self.leaving != Some(*it));
+        Ok(seated)
     }
 
     /// Lets a fault last for a random time.
@@ -211,15 +246,16 @@ impl Rig {
         Ok(())
     }
 
-    /// Starts the members that are down, and waits until all are ready.
+    /// Starts the members that are down, and waits until all that stay are ready.
     pub(super) async fn heal(&self) -> Step {
         self.until("all nodes are ready", async || {
-            for node in self.members() {
-                if self.cluster.slot(node).is_none() {
+            for node in self.seats.keys().copied() {
+                let has_left = self.leaving == Some(node) && self.has_left.get();
+                if !has_left && self.cluster.slot(node).is_none() {
                     self.start(node);
                 }
             }
-            self.seats.keys().all(|node| self.cluster.is_ready(*node)).then_some(())
+            self.members().into_iter().all(|node| self.cluster.is_ready(node)).then_some(())
         })
         .await
     }
@@ -232,9 +268,11 @@ impl Rig {
     ) -> Step<T> {
         let deadline = Instant::now() + HEAL_MAX;
         loop {
-            for node in self.members() {
+            for node in self.seats.keys().copied() {
                 let Some(status) = self.ended(node) else { continue };
-                if self.excused != Some(node) || status.code() != Some(STORAGE_FAILED) {
+                if self.leaving == Some(node) && status.code() == Some(REMOVED) {
+                    self.has_left.set(true);
+                } else if self.excused != Some(node) || status.code() != Some(STORAGE_FAILED) {
                     return Err(violation("stays-up", self.last_words(node, status)));
                 }
             }

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
 
 use super::faults::Fault;
+use super::growth::{self, Growth};
 use super::machine::{Need, shell};
 use super::rig::{HEAL_MAX, Rig, Step};
 use crate::checker::{self, Violation, violation};
@@ -46,6 +47,9 @@ pub struct Plan {
     pub faults: Vec<String>,
     /// Name of the bug that the servers have.
     pub bug: Option<String>,
+    /// True if nodes, replicas or partitions change during each fault. This needs five nodes.
+    #[serde(default)]
+    pub growing: bool,
 }
 
 impl Plan {
@@ -71,6 +75,15 @@ pub struct Tally {
     pub instances: usize,
     /// Longest time from the end of a fault until all nodes were ready and commands went through.
     pub heal_ms_max: u64,
+    /// Orders of growing rounds that were carried out, by name.
+    #[serde(default)]
+    pub orders: BTreeMap<String, usize>,
+    /// Moves of partitions to other nodes that came to their ends.
+    #[serde(default)]
+    pub moves: usize,
+    /// Partitions that were added.
+    #[serde(default)]
+    pub added_partitions: usize,
     /// What must never happen, each as `rule: what`.
     pub violations: Vec<String>,
 }
@@ -82,12 +95,15 @@ impl Tally {
             (&mut self.faults, &other.faults),
             (&mut self.skipped, &other.skipped),
             (&mut self.acknowledged, &other.acknowledged),
+            (&mut self.orders, &other.orders),
         ] {
             more.iter().for_each(|(name, count)| *sums.entry(name.clone()).or_default() += count);
         }
         self.rounds += other.rounds;
         self.unknown += other.unknown;
         self.instances += other.instances;
+        self.moves += other.moves;
+        self.added_partitions += other.added_partitions;
         self.heal_ms_max = self.heal_ms_max.max(other.heal_ms_max);
         self.violations.extend_from_slice(&other.violations);
     }
@@ -144,8 +160,10 @@ pub async fn round(plan: &Plan) -> Tally {
     rig.erp.on(DEFINITION, fail_sometimes);
     let (tally, began) = (Tally { rounds: 1, ..Tally::default() }, jiff::Timestamp::now());
     let mut round = Round {
+        growth: plan.growing.then(|| Growth::new(&rig)),
         rig,
         clients: JoinSet::new(),
+        known: Vec::new(),
         seed: plan.seed,
         model,
         began,
@@ -155,6 +173,7 @@ pub async fn round(plan: &Plan) -> Tally {
     let mut found = Vec::from_iter(round.strike(plan, file).await.err());
     round.stop_clients().await;
     round.tally.count(&round.rig.shop.recorder.lines());
+    round.growth.iter().for_each(|it| it.count(&round.rig, &mut round.tally));
     // What is lost or differs is known now. It would only make the wait for the end long.
     found.extend(round.check(false).await);
     if found.is_empty() {
@@ -187,7 +206,10 @@ fn fail_sometimes(call: &Call) -> Reaction {
 
 struct Round {
     rig: Rig,
+    growth: Option<Growth>,
     clients: JoinSet<()>,
+    /// The nodes that the clients know.
+    known: Vec<u64>,
     seed: u64,
     model: bpmn::Definition,
     began: jiff::Timestamp,
@@ -200,27 +222,24 @@ impl Round {
     /// Starts the cluster and the clients, and lets the faults strike.
     async fn strike(&mut self, plan: &Plan, file: (String, Vec<u8>)) -> Step {
         self.rig.heal().await?;
-        let (client, deploy) = (self.client(&self.rig.members()).await, deployment(vec![file]));
+        let files = [file].into_iter().chain(plan.growing.then(growth::names_model)).collect();
+        let (client, deploy) = (self.client(&self.rig.members()).await, deployment(files));
         let deployed = async || client.call(deploy.clone()).await.ok();
         self.rig.until("the model is deployed", deployed).await?;
         self.start_clients().await;
         self.rig.serve(5 * COMMANDS_MIN).await?;
+        self.settle().await?;
         for (name, left) in plan.faults.iter().zip((0..plan.faults.len()).rev()) {
-            let nodes = self.rig.cast().await?;
+            if let Some(growth) = &mut self.growth {
+                growth.order(&mut self.rig, name).await?;
+            }
+            let nodes = self.rig.cast(growth::may_hit_leaver(name)).await?;
             self.rig.shop.recorder.fault(format!("{name} strikes; the nodes are {nodes:?}"));
             (Fault::named(name).strike)(&mut self.rig, &nodes).await?;
             self.rig.shop.recorder.fault(format!("{name} is lifted"));
             *self.tally.faults.entry(name.clone()).or_default() += 1;
             let lifted = Instant::now();
-            let lost_since = self.rig.lost_since.take();
-            if lost_since.is_some() || nodes.iter().any(|node| !self.rig.seats.contains_key(node)) {
-                self.stop_clients().await;
-                if let Some(since) = lost_since {
-                    self.rig.shop.recorder.loss(since);
-                    self.losses.push(since..jiff::Timestamp::now());
-                }
-                self.start_clients().await;
-            }
+            self.renew_clients().await;
             self.rig.heal().await?;
             // After the last fault, the checks come first.
             if left > 0 {
@@ -233,8 +252,32 @@ impl Round {
             if took > HEAL_MAX {
                 return Err(violation("heals", format!("it took {took:?} after {name}")));
             }
+            self.settle().await?;
         }
         Ok(())
+    }
+
+    /// Waits for the end of the order of a growing round.
+    async fn settle(&mut self) -> Step {
+        match &mut self.growth {
+            Some(growth) => growth.settle(&mut self.rig).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Starts other clients if the members have changed, or a restore has lost something.
+    async fn renew_clients(&mut self) {
+        let lost_since = self.rig.lost_since.take();
+        if lost_since.is_none() && self.known == self.rig.members() {
+            return;
+        }
+        self.stop_clients().await;
+        if let Some(since) = lost_since {
+            self.rig.shop.recorder.loss(since);
+            self.growth.iter().for_each(|it| it.loss(since));
+            self.losses.push(since..jiff::Timestamp::now());
+        }
+        self.start_clients().await;
     }
 
     async fn client(&self, nodes: &[u64]) -> Client {
@@ -251,12 +294,20 @@ impl Round {
         self.rig.shop.stop.store(false, Ordering::Relaxed);
         let all = self.rig.members();
         let known = all.iter().map(std::slice::from_ref).chain([&all[..]]);
-        let clients = known.flat_map(|nodes| [nodes; CLIENTS_PER_NODE]);
+        // A growing round has twice the nodes, and clients of its own.
+        let each = if self.growth.is_some() { 1 } else { CLIENTS_PER_NODE };
+        let clients = known.flat_map(|nodes| std::iter::repeat_n(nodes, each));
         for (nodes, number) in clients.zip(1..) {
             let name = nodes.iter().map(|node| format!("n{node}")).collect::<Vec<_>>().join(",");
             let (shop, client) = (Arc::clone(&self.rig.shop), self.client(nodes).await);
             self.clients.spawn(Worker::new(shop, number, name, client, self.seed).run());
         }
+        if let Some(growth) = &self.growth {
+            let backwards = Vec::from_iter(all.iter().copied().rev());
+            let clients = [self.client(&all).await, self.client(&backwards).await];
+            growth.start_clients(&mut self.rig, clients, &mut self.clients);
+        }
+        self.known = all;
     }
 
     /// What a client has not finished after a moment stays unknown.
@@ -311,6 +362,9 @@ impl Round {
             let (calls, replica) =
                 checker::without_losses(self.rig.erp.calls(DEFINITION), replica, &self.losses);
             found.extend(checker::check_handlers(&calls, &replica));
+        }
+        if let Some(growth) = self.growth.as_ref().filter(|_| is_finished) {
+            found.extend(growth.check(&self.rig, replica).await.unwrap_or_else(|late| vec![late]));
         }
         let text = serde_json::to_string(&held).expect("it is plain data");
         std::fs::write(self.rig.cluster.folder().join("replicas.json"), text).expect("it has room");

@@ -9,6 +9,7 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 
 use super::faults::{FAULTS, Fault};
+use super::growth;
 use super::machine::Need;
 use super::round::{Plan, Tally};
 
@@ -20,6 +21,8 @@ pub struct Deck {
     /// Seed of the next round.
     seed: u64,
     faults_per_round: usize,
+    /// One of so many rounds grows; none if it is 0.
+    growing_every: u64,
 }
 
 impl Deck {
@@ -28,7 +31,13 @@ impl Deck {
     pub fn new(weights: &[(String, usize)], seed: u64, faults_per_round: usize) -> Self {
         let weight = |name: &str| weights.iter().find(|it| name.starts_with(&it.0)).map(|it| it.1);
         let cards = FAULTS.iter().flat_map(|it| vec![it.name; weight(it.name).unwrap_or(0)]);
-        Self { cards: cards.collect(), left: Vec::new(), seed, faults_per_round }
+        Self { cards: cards.collect(), left: Vec::new(), seed, faults_per_round, growing_every: 0 }
+    }
+
+    /// The same, but one of so many rounds is a growing one.
+    #[must_use]
+    pub fn growing_every(self, rounds: u64) -> Self {
+        Self { growing_every: rounds, ..self }
     }
 
     /// The names of its faults.
@@ -52,7 +61,9 @@ impl Iterator for Deck {
             }
             faults.push(self.left.pop()?.to_owned());
         }
-        Some(Plan { seed, nodes: 3, faults, bug: None })
+        let growing = seed.checked_rem(self.growing_every) == Some(0);
+        let nodes = if growing { *growth::NODES.start() } else { 3 };
+        Some(Plan { seed, nodes, faults, bug: None, growing })
     }
 }
 

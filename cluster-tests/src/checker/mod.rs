@@ -10,12 +10,14 @@ mod replay;
 mod handlers;
 mod losses;
 mod replicas;
+mod growth;
 
 #[cfg(test)]
 mod tests;
 
 use bpmn::Definition;
 
+pub use self::growth::{FeedFact, check_feeds, check_names};
 pub use self::handlers::check as check_handlers;
 pub use self::losses::without_losses;
 pub use self::times::check as check_times;

@@ -1,7 +1,7 @@
 //! Backups of real clusters under traffic, and what a restore makes of them. `access/backup.rs` has
 //! tenants, rights and S3.
 
-mod scheduled;
+pub(crate) mod scheduled;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -97,7 +97,7 @@ fn is_refused(said: Result<String, String>, words: &[&str]) {
 
 /// Each `asker` sends a message that starts an `echo`, waits for its answer, calls a `child`, and sends a
 /// signal that starts a `hearer`. Most of these go to another partition.
-async fn deploy_relay(client: &Client) {
+pub(crate) async fn deploy_relay(client: &Client) {
     let message = |element: &str, name: &str, more: &str, inside: &str| {
         format!(
             r#"<{element} id="{name}"><messageEventDefinition messageRef="m-{name}" {more}>{inside}</messageEventDefinition></{element}>"#
@@ -136,7 +136,10 @@ async fn deploy_relay(client: &Client) {
 }
 
 /// Starts askers until `work` is done. `work` gets those that were acknowledged so far.
-async fn under_traffic<T>(client: &Client, work: impl AsyncFnOnce(&RefCell<Vec<i64>>) -> T) -> T {
+pub(crate) async fn under_traffic<T>(
+    client: &Client,
+    work: impl AsyncFnOnce(&RefCell<Vec<i64>>) -> T,
+) -> T {
     let (acknowledged, is_done) = (RefCell::new(Vec::new()), Cell::new(false));
     let ask = async |_| {
         while !is_done.get() {
@@ -164,7 +167,7 @@ async fn under_traffic<T>(client: &Client, work: impl AsyncFnOnce(&RefCell<Vec<i
 }
 
 /// The keys of all instances of a definition, and how many of them have not finished.
-async fn listed(client: &Client, definition: &str) -> (BTreeSet<i64>, usize) {
+pub(crate) async fn listed(client: &Client, definition: &str) -> (BTreeSet<i64>, usize) {
     let (mut all, mut cursor) = (Vec::new(), None);
     loop {
         let page = Some(v1::Page { page_size: 1_000, cursor });
@@ -180,7 +183,7 @@ async fn listed(client: &Client, definition: &str) -> (BTreeSet<i64>, usize) {
 }
 
 /// Every acknowledged asker is there, all askers end, and each has caused one of everything.
-async fn check_relay(client: &Client, acknowledged: &[i64]) {
+pub(crate) async fn check_relay(client: &Client, acknowledged: &[i64]) {
     let askers = listed(client, "asker").await.0;
     assert!(acknowledged.iter().all(|key| askers.contains(key)), "an acknowledged start is lost");
     for definition in ["asker", "echo", "child", "hearer"] {

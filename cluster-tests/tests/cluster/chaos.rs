@@ -43,9 +43,23 @@ fn nothing_is_lost_doubled_or_stuck_under_each_fault() {
 fn a_restore_under_load_keeps_all_before_its_cut_and_nothing_behind_it() {
     take_turn(Load::Alone);
     let faults = ["site-rewound", "site-lost"].map(str::to_owned).into();
-    let tally = run(1).one(Plan { seed: seed(), nodes: 3, faults, bug: None }).unwrap();
+    let tally =
+        run(1).one(Plan { seed: seed(), nodes: 3, faults, bug: None, growing: false }).unwrap();
     assert_eq!(tally.violations, [""; 0]);
     assert_eq!(tally.struck("site-"), 2);
+}
+
+#[test]
+fn nothing_is_lost_or_doubled_while_the_cluster_grows_under_faults() {
+    take_turn(Load::Alone);
+    let faults = ["kill-leader", "link-one-way", "kill-two", "folder-wiped", "kill-cut-off-leader"];
+    let faults = faults.map(str::to_owned).into();
+    let plan = Plan { seed: seed(), nodes: 5, faults, bug: None, growing: true };
+    let tally = run(1).one(plan).unwrap();
+    println!("{tally:?}");
+    assert_eq!(tally.violations, [""; 0]);
+    assert_eq!(tally.orders.len(), 5, "each kind of order comes once");
+    assert!(tally.moves > 0 && tally.added_partitions > 0);
 }
 
 #[test]
@@ -63,7 +77,7 @@ fn aim(bug: Bug, nodes: usize, faults: &[&str], symptoms: &[&str]) {
     }
     take_turn(Load::Alone);
     let faults = faults.iter().map(|name| (*name).to_owned()).collect();
-    let sound = Plan { seed: seed(), nodes, faults, bug: None };
+    let sound = Plan { seed: seed(), nodes, faults, bug: None, growing: false };
     let planted = Plan { bug: Some(bug.name().to_owned()), ..sound.clone() };
     let shows = |found: &[String]| found.iter().any(|it| symptoms.iter().any(|s| it.contains(s)));
     std::thread::scope(|scope| {

@@ -22,6 +22,7 @@ mod clocks;
 mod failover;
 mod bring_up;
 mod members;
+mod growth;
 mod load;
 mod chaos;
 mod retention;

@@ -20,14 +20,14 @@ const PATIENCE: Duration = Duration::from_secs(90);
 const DEFINITION: &str = "members";
 
 /// Clients that work all the time, and record what they are told.
-struct Load {
+pub(crate) struct Load {
     shop: Arc<Shop>,
     clients: JoinSet<()>,
 }
 
 impl Load {
     /// The clients know the nodes up to `last`, also those that come later.
-    async fn begin(cluster: &Cluster, last: u64) -> Self {
+    pub(crate) async fn begin(cluster: &Cluster, last: u64) -> Self {
         deploy(&cluster.client().await, &models::chaos(DEFINITION)).await;
         let shop = Shop::new(DEFINITION, cluster, Duration::from_millis(10));
         let mut clients = JoinSet::new();
@@ -42,7 +42,7 @@ impl Load {
     }
 
     /// Waits until further operations were acknowledged.
-    async fn goes_on(&self) {
+    pub(crate) async fn goes_on(&self) {
         let done = || self.shop.recorder.lines().iter().filter(|it| it.kind == Kind::Ok).count();
         let before = done();
         within(PATIENCE, "the clients are served", async || (done() > before + 100).then_some(()))
@@ -50,7 +50,7 @@ impl Load {
     }
 
     /// Compares what the clients were told with what each member has.
-    async fn check(self, cluster: &Cluster) {
+    pub(crate) async fn check(self, cluster: &Cluster) {
         self.goes_on().await;
         self.shop.stop.store(true, Ordering::Relaxed);
         self.clients.join_all().await;
@@ -69,7 +69,7 @@ impl Load {
 }
 
 /// Starts the next node, and waits until it says that it must be added.
-async fn new_node(cluster: &Cluster) -> u64 {
+pub(crate) async fn new_node(cluster: &Cluster) -> u64 {
     let node = cluster.prepare_node();
     cluster.spawn(node);
     says(cluster, node, &format!("quorate cluster add {node}")).await;
@@ -154,7 +154,8 @@ async fn one_node_grows_to_three_under_load_and_the_founder_founds_nothing_again
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_nodes_become_four_and_three_others_under_load() {
     take_turn(cluster_tests::Load::Heavy);
-    let cluster = Cluster::start_with(Settings::quick(3).partitions(4).spare(1));
+    let cluster =
+        Cluster::start_with(Settings::quick(3).partitions(4).spare(1).everything_everywhere());
     let load = Load::begin(&cluster, 4).await;
     // Node 3 misses both changes.
     cluster.stop(3);
@@ -224,7 +225,7 @@ async fn the_only_node_is_replaced() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_change_runs_at_a_time_and_a_wrong_one_changes_nothing() {
-    let cluster = Cluster::start_with(Settings::quick(3).spare(3));
+    let cluster = Cluster::start_with(Settings::quick(3).spare(3).everything_everywhere());
     assert_eq!(code(cluster.remove(9).await), "MEMBER_NOT_FOUND");
     assert_eq!(code(cluster.add(6).await), "NODE_UNREACHABLE");
     let said =

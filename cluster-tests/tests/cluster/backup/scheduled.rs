@@ -22,7 +22,7 @@ fn schedule(cluster: &Cluster, place: &Path, more: &str) {
 }
 
 /// Waits until some node says that a metric has passed the present time.
-async fn passes_now(cluster: &Cluster, metric: &str) {
+pub(crate) async fn passes_now(cluster: &Cluster, metric: &str) {
     let (now, start) = (now_ms(), format!("quorate_backup_{metric}_seconds "));
     let of = |node| {
         let all = rest::get(&format!("{}/metrics", cluster.admin(node))).ok()?.text;
@@ -48,7 +48,7 @@ fn bytes(files: &BTreeSet<PathBuf>) -> u64 {
 }
 
 /// The time that a restore says it has reached.
-fn reached(said: &str) -> jiff::Timestamp {
+pub(crate) fn reached(said: &str) -> jiff::Timestamp {
     said.split_once("--until ").unwrap().1.split_whitespace().next().unwrap().parse().unwrap()
 }
 
