@@ -23,7 +23,7 @@ help:
 	@echo 'make build             the optimised program, as it is shipped: target/release/quorate'
 	@echo 'make package           a .deb and a tar in target/package'
 	@echo 'make image             the container image quorate:latest'
-	@echo 'make bench ARGS=...    run the load generator'
+	@echo 'make bench ARGS=...    run the load generator; ARGS=--help lists its measurements'
 	@echo 'make chaos HOURS=n     put faults on real servers, and add the result to docs/inside/fault-report.md'
 	@echo 'make dependencies      check licences and advisories, and write the bill of materials'
 	@echo 'make setup             install what the build needs (Debian, Ubuntu); the others do it first'
@@ -80,8 +80,23 @@ image: build
 	docker/base.sh make
 	docker/build.sh $(TARGET)/release/quorate
 
+# The release that `bench` compares with, built as it was shipped but without its console. Its target folder is its
+# own, because cargo would take its crates for the present ones. Only the compiled RocksDB is shared.
+RELEASE := 28a5fdd
+$(TARGET)/release/quorate-$(RELEASE): TREE := $(abspath $(TARGET))/bench-$(RELEASE)
+$(TARGET)/release/quorate-$(RELEASE): | build
+	mkdir -p $(TREE)/target $(TARGET)/rocksdb
+	ln -sfn $(abspath $(TARGET))/rocksdb $(TREE)/target/rocksdb
+	set -o pipefail; git archive $(RELEASE) | tar -x -C $(TREE)
+	cp .cargo/grouped-c++ $(TREE)/.cargo/
+	cd $(TREE) && CARGO_TARGET_DIR=$(TREE)/target $(OPTIMISED) --package node --bin quorate
+	mv $(TREE)/target/release/quorate $@
+	rm -rf $(TREE)
+
+# Arguments that are empty or begin with a flag may ask for all measurements.
+COMPARES := $(filter release-%,$(ARGS))$(filter -%,$(firstword $(ARGS) -))
 # With `node` selected too, the load generator shares the dependencies of the program.
-bench: build
+bench: build $(if $(filter --release-program% --help,$(ARGS)),,$(if $(COMPARES),$(TARGET)/release/quorate-$(RELEASE)))
 	$(OPTIMISED) --package node --package bench --bin bench
 	$(TARGET)/release/bench $(ARGS)
 

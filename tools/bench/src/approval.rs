@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
-use quorate_client::{Client, api as v1};
+use quorate_client::{Client, Credentials, api as v1};
 use uuid::Uuid;
 
 use crate::server::Servers;
@@ -25,7 +25,7 @@ pub(crate) const MODEL: &str = r#"<definitions xmlns="http://www.omg.org/spec/BP
   </process>
 </definitions>"#;
 /// Tasks of the inbox page that a person looks at.
-const INBOX_TASKS: u32 = 10;
+pub(crate) const INBOX_TASKS: u32 = 10;
 /// Longest wait for an answer.
 pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(60);
 /// Most approvals of an open loop in flight. Further ones wait, and that counts as latency.
@@ -34,12 +34,22 @@ const OPEN_APPROVALS_MAX: usize = 2_000;
 const STARTS_MAX: usize = 256;
 
 /// One measurement under load.
+#[derive(Clone, Copy)]
 pub(crate) struct Sample {
     pub(crate) count: f64,
-    cpu_ms: f64,
+    pub(crate) cpu_ms: f64,
     pub(crate) per_s: f64,
-    p50_ms: f64,
+    pub(crate) p50_ms: f64,
     pub(crate) p99_ms: f64,
+}
+
+impl Sample {
+    /// Prints two sides that were measured in turns.
+    pub(crate) fn compare(name: &str, sides: [&str; 2], turns: &[[Self; 2]]) {
+        figure::compare(&format!("{name}_cpu"), sides, "ms", turns, |it| it.cpu_ms);
+        figure::compare(&format!("{name}_p50"), sides, "ms", turns, |it| it.p50_ms);
+        figure::compare(&format!("{name}_rate"), sides, "1/s", turns, |it| it.per_s);
+    }
 }
 
 /// Measures approvals in a cluster of `nodes` nodes: as many as possible, then at a fixed rate.
@@ -77,9 +87,13 @@ pub(crate) async fn closed_loop(
     options: &Options,
     time: Duration,
 ) -> Result<Sample, String> {
+    load(servers, options, for_time(time), options.clients).await
+}
+
+/// The present moment, whenever it is asked for within this time.
+pub(crate) fn for_time(time: Duration) -> impl Stream<Item = Instant> {
     let end = Instant::now() + time;
-    let times = std::iter::repeat_with(Instant::now).take_while(|now| *now < end);
-    load(servers, options, stream::iter(times), options.clients).await
+    stream::iter(std::iter::repeat_with(Instant::now).take_while(move |now| *now < end))
 }
 
 /// Approvals are due at a fixed rate, however slow the server is. Latency counts from that time.
@@ -115,11 +129,25 @@ pub(crate) async fn load(
     at_once: usize,
 ) -> Result<Sample, String> {
     let connections = connections(servers, options.connections).await?;
-    let (cpu, since) = (servers.cpu(), Instant::now());
-    let approvals = times.enumerate().map(|(number, due)| {
+    let approval = |number: usize| {
         let client = connections[number % connections.len()].clone();
         let user = format!("user-{}", number % options.clients);
-        tokio::spawn(async move { approve(&client, &user).await.map(|()| due.elapsed()) })
+        async move { approve(&client, &user).await }
+    };
+    timed(servers, times, at_once, approval).await
+}
+
+/// The same for other work, which gets its number.
+pub(crate) async fn timed<F: Future<Output = Result<(), String>> + Send + 'static>(
+    servers: &Servers,
+    times: impl Stream<Item = Instant>,
+    at_once: usize,
+    work: impl Fn(usize) -> F,
+) -> Result<Sample, String> {
+    let (cpu, since) = (servers.cpu(), Instant::now());
+    let approvals = times.enumerate().map(|(number, due)| {
+        let work = work(number);
+        tokio::spawn(async move { work.await.map(|()| due.elapsed()) })
     });
     let done =
         approvals.buffer_unordered(at_once).map(|done| done.map_err(|error| error.to_string())?);
@@ -136,20 +164,24 @@ pub(crate) async fn load(
 
 /// Creates clients that each have a connection of their own, distributed over the nodes.
 pub(crate) async fn connections(servers: &Servers, per_node: usize) -> Result<Vec<Client>, String> {
-    // A slow answer is measured. The client does not repeat the request.
-    let patience = quorate_client::Options {
-        call_timeout: ANSWER_MAX,
-        attempt_timeout: ANSWER_MAX,
-        ..Default::default()
-    };
     let mut clients = Vec::new();
     for _ in 0..per_node.max(1) {
         for endpoint in &servers.endpoints {
-            let client = Client::connect(vec![endpoint.clone()], patience.clone()).await;
-            clients.push(client.map_err(|error| error.to_string())?);
+            clients.push(connect(endpoint, servers.token.as_deref()).await?);
         }
     }
     Ok(clients)
+}
+
+/// A client of one node. A slow answer is measured, so it does not repeat the request.
+pub(crate) async fn connect(endpoint: &str, token: Option<&str>) -> Result<Client, String> {
+    let patience = quorate_client::Options {
+        call_timeout: ANSWER_MAX,
+        attempt_timeout: ANSWER_MAX,
+        credentials: Credentials { token: token.map(str::to_owned), ..Default::default() },
+        ..Default::default()
+    };
+    Client::connect(vec![endpoint.to_owned()], patience).await.map_err(|error| error.to_string())
 }
 
 /// Deploys the model.

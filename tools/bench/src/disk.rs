@@ -13,7 +13,7 @@ use crate::server::Servers;
 use crate::{Options, figure};
 
 /// After this time without work, a server has all its rows on disk.
-const FLUSHED: Duration = Duration::from_secs(35);
+pub(crate) const FLUSHED: Duration = Duration::from_secs(35);
 
 /// Measures one node.
 pub(crate) async fn measure(options: &Options) -> Result<(), String> {
@@ -34,7 +34,7 @@ pub(crate) async fn measure(options: &Options) -> Result<(), String> {
 }
 
 /// Bytes of the files in these folders and below. A file with several names counts once.
-fn bytes_in(mut folders: Vec<PathBuf>) -> std::io::Result<u64> {
+pub(crate) fn bytes_in(mut folders: Vec<PathBuf>) -> std::io::Result<u64> {
     let (mut bytes, mut seen) = (0, BTreeSet::new());
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder)? {

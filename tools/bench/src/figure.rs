@@ -12,6 +12,22 @@ pub(crate) fn print(name: &str, values: &[f64], unit: &str) {
     println!("figure {name} {} {unit}", rounded(median));
 }
 
+/// Prints a value of two sides that were measured in turns, and the median of the ratios of the second to the first.
+pub(crate) fn compare<T>(
+    name: &str,
+    sides: [&str; 2],
+    unit: &str,
+    turns: &[[T; 2]],
+    value: fn(&T) -> f64,
+) {
+    for (at, side) in sides.into_iter().enumerate() {
+        let values = Vec::from_iter(turns.iter().map(|it| value(&it[at])));
+        print(&format!("{name}_{side}"), &values, unit);
+    }
+    let ratios = Vec::from_iter(turns.iter().map(|it| value(&it[1]) / value(&it[0])));
+    print(&format!("{name}_ratio"), &ratios, "times");
+}
+
 /// Rounds to four significant digits.
 fn rounded(value: f64) -> String {
     match value.abs() {

@@ -50,7 +50,7 @@ pub(crate) async fn measure(options: &Options) -> Result<(), String> {
     let servers = Servers::start(1, options).await?;
     let connections = connections(&servers, options.connections).await?;
     deploy_model(&connections[0], "all.bpmn", MODEL).await?;
-    start_all(&connections, options.waiting, start).await?;
+    start_all(&connections, options.listed(), start).await?;
     servers.rest().await;
     figure::print("timers_rss_mib", &[servers.resident_mib()], "MiB");
     for list in LISTS {
@@ -58,7 +58,7 @@ pub(crate) async fn measure(options: &Options) -> Result<(), String> {
             (Vec::new(), Vec::new(), None, Vec::new());
         for number in 0..options.runs * PAGES {
             let since = Instant::now();
-            let read = page(&connections[0], list, number * 7_919 % options.waiting, cursor).await;
+            let read = page(&connections[0], list, number * 7_919 % options.listed(), cursor).await;
             let (1.., next) = read.map_err(|error| error.to_string())? else {
                 return Err(format!("a page of {list} is empty"));
             };

@@ -8,8 +8,10 @@ mod approval;
 mod secure;
 mod backup;
 mod commit;
+mod compare;
 mod disk;
 mod dispatch;
+mod engines;
 mod failover;
 mod figure;
 mod fill;
@@ -22,12 +24,14 @@ mod lists;
 mod move_in;
 mod multi;
 mod overload;
+mod person;
 mod proof;
 mod own;
 mod ready;
 mod rejoin;
 mod removal;
 mod server;
+mod tenants;
 mod waiting;
 
 use std::path::PathBuf;
@@ -40,7 +44,7 @@ use clap::{Parser, ValueEnum};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Measures a server built beside this program.
-#[derive(Debug, Parser)]
+#[derive(Debug, Clone, Parser)]
 #[command(version, about)]
 pub(crate) struct Options {
     /// What to measure; without a name, everything
@@ -67,9 +71,15 @@ pub(crate) struct Options {
     /// Approvals per second of the open loop; half of what the closed loop reached if not set, 0 for none
     #[arg(long)]
     rate: Option<u32>,
-    /// Instances of the `waiting`, `lists` and `own` measurements.
-    #[arg(long, default_value_t = 1_000_000)]
-    waiting: usize,
+    /// Instances of `waiting`, ten million if not set, and of `lists` and `own`, one million
+    #[arg(long)]
+    waiting: Option<usize>,
+    /// Tenants of the `tenants` measurement.
+    #[arg(long, default_value_t = 500)]
+    tenants: usize,
+    /// Seconds for which each of the other engines works before it is measured.
+    #[arg(long, default_value_t = 120)]
+    jvm_warmup: u64,
     /// Instances of the `idle`, `inbox`, `jobs`, `disk` and `move-in` measurements.
     #[arg(long, default_value_t = 100_000)]
     instances: usize,
@@ -82,6 +92,12 @@ pub(crate) struct Options {
     /// Program of the server, if it is not next to this one
     #[arg(long)]
     server: Option<PathBuf>,
+    /// Program to compare it with, if not the one that `make bench` builds from commit 28a5fdd
+    #[arg(long)]
+    release_program: Option<PathBuf>,
+    /// Cores that the servers may use, as taskset names them; all if not set, but one less in `overload`
+    #[arg(long)]
+    server_cores: Option<String>,
     /// Folder for the data, on the disk to measure
     #[arg(long)]
     folder: Option<PathBuf>,
@@ -99,6 +115,24 @@ enum What {
     /// Approvals on three nodes of this machine.
     #[value(name = "approval-3n")]
     Approval3n,
+    /// Approvals on one node, in turns with the release.
+    #[value(name = "release-1n")]
+    Release1n,
+    /// The same on three nodes.
+    #[value(name = "release-3n")]
+    Release3n,
+    /// The same with one client.
+    ReleaseAlone,
+    /// Approvals of people over REST, in turns with those of a system over gRPC.
+    Person,
+    /// CPU time of all nodes for a command, nine nodes in turns with three.
+    SpreadCpu,
+    /// Data on each of nine nodes, and on each of three.
+    SpreadData,
+    /// CPU time and memory of idle tenants.
+    Tenants,
+    /// Approvals in turns with Camunda 7 and Flowable; needs Maven, a JDK and PostgreSQL.
+    Engines,
     /// Commits of the store alone, one node.
     #[value(name = "commit-1n")]
     Commit1n,
@@ -115,7 +149,7 @@ enum What {
     Multi,
     /// Post-events over HTTP, a receiver that hangs, and the time that a pre-event adds.
     Dispatch,
-    /// Approvals and a restart beside a million waiting instances.
+    /// Approvals and a restart beside ten million waiting instances.
     Waiting,
     /// Jobs through the stream, and the time until a waiting worker has a new one.
     Jobs,
@@ -158,6 +192,11 @@ impl Options {
         Duration::from_secs(self.seconds)
     }
 
+    /// Instances of `lists` and `own`.
+    fn listed(&self) -> usize {
+        self.waiting.unwrap_or(1_000_000)
+    }
+
     fn folder(&self) -> PathBuf {
         self.folder.clone().unwrap_or_else(std::env::temp_dir)
     }
@@ -192,6 +231,14 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             _ if options.secure => Err("--secure is for approval-1n only".to_owned()),
             What::Approval1n => approval::measure(1, options).await,
             What::Approval3n => approval::measure(3, options).await,
+            What::Release1n => compare::release("release_1n", 1, options.clients, options).await,
+            What::Release3n => compare::release("release_3n", 3, options.clients, options).await,
+            What::ReleaseAlone => compare::release("release_alone", 3, 1, options).await,
+            What::Person => person::measure(options).await,
+            What::SpreadCpu => compare::spread_cpu(options).await,
+            What::SpreadData => compare::spread_data(options).await,
+            What::Tenants => tenants::measure(options).await,
+            What::Engines => engines::measure(options).await,
             What::Commit1n => commit::measure(1, options).await,
             What::Commit3n => commit::measure(3, options).await,
             What::Inbox1n => inbox::measure(1, options).await,

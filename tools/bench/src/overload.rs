@@ -2,6 +2,8 @@
 //!
 //! The load is approvals without the look at the inbox, so that no refused read makes them cheaper. An approval
 //! whose start is turned away is dropped. One that has begun is done to its end.
+//!
+//! The servers leave one core to the generator, which could not offer that load beside them.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
@@ -28,17 +30,37 @@ const TICK: Duration = Duration::from_millis(5);
 /// Pause of the modest client between two approvals.
 const MODEST_PAUSE: Duration = Duration::from_millis(100);
 
-/// Measures the capacity, and then the overload for `--seconds`.
+/// The name, the value and the unit of each figure.
+type Figures = [(&'static str, f64, &'static str); 10];
+
 pub(crate) async fn measure(options: &Options) -> Result<(), String> {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let all_but_one = cores.checked_sub(2).map(|last| format!("0-{last}"));
+    let server_cores = options.server_cores.clone().or(all_but_one);
+    let options = Options { server_cores, ..options.clone() };
+    let mut turns = Vec::new();
+    for _ in 0..options.runs {
+        turns.push(turn(&options).await?);
+    }
+    for (at, (name, _, unit)) in turns.first().into_iter().flatten().enumerate() {
+        let values = Vec::from_iter(turns.iter().map(|it| it[at].1));
+        figure::print(&format!("overload_{name}"), &values, unit);
+    }
+    Ok(())
+}
+
+/// Measures the capacity, and then the overload for `--seconds`.
+async fn turn(options: &Options) -> Result<Figures, String> {
     let servers = Servers::start(3, options).await?;
     approval::deploy(&servers).await?;
     let operator = failover::client(&servers, 0).await?;
     let terms = failover::settled_terms(&operator).await?;
     let patient = approval::connections(&servers, options.connections).await?;
     closed_loop(&patient, options.warmup()).await?;
-    let (cpu, time) = (servers.cpu(), options.window().min(CAPACITY_TIME_MAX));
-    let done = closed_loop(&patient, time).await?;
-    let (capacity, cpu_ms) = (done / time.as_secs_f64(), servers.cpu_ms_since(cpu) / done);
+    let (cpu, since) = (servers.cpu(), Instant::now());
+    let done = closed_loop(&patient, options.window().min(CAPACITY_TIME_MAX)).await?;
+    let (capacity, cpu_ms) =
+        (done / since.elapsed().as_secs_f64(), servers.cpu_ms_since(cpu) / done);
     let memory_before = servers.resident_mib();
 
     let (cpu, time) = (servers.cpu(), options.window());
@@ -49,7 +71,7 @@ pub(crate) async fn measure(options: &Options) -> Result<(), String> {
     )?;
     let possible = capacity * time.as_secs_f64();
     let served = latencies.len() as f64;
-    for (name, value, unit) in [
+    Ok([
         ("capacity_per_s", capacity, "1/s"),
         ("offered", sent / possible, "times"),
         ("throughput", done / possible, "times"),
@@ -60,22 +82,19 @@ pub(crate) async fn measure(options: &Options) -> Result<(), String> {
         ("modest_served", served / (served + refused), "share"),
         ("modest_p99_ms", figure::quantile_ms(&mut latencies, 0.99), "ms"),
         ("elections", (failover::terms(&operator).await? - terms) as f64, "elections"),
-    ] {
-        figure::print(&format!("overload_{name}"), &[value], unit);
-    }
-    Ok(())
+    ])
 }
 
-/// The approvals that are done within this time.
+/// The approvals that are begun within this time. It waits for their end, so that a short time lowers no capacity.
 async fn closed_loop(connections: &[Client], time: Duration) -> Result<f64, String> {
     let (end, done) = (Instant::now() + time, Cell::new(0.0));
     let work = async |client: &Client| loop {
         let task = approval::begin(client).await.map_err(|error| format!("start: {error}"))?;
         approval::finish(client, "greedy", task).await?;
+        done.set(done.get() + 1.0);
         if Instant::now() > end {
             return Ok::<_, String>(());
         }
-        done.set(done.get() + 1.0);
     };
     try_join_all(connections.iter().cycle().take(CLIENTS).map(work)).await?;
     Ok(done.get())

@@ -8,11 +8,11 @@ use std::error::Error;
 use std::time::Instant;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use quorate_client::{Client, Credentials, api as v1};
+use quorate_client::{Client, api as v1};
 use uuid::Uuid;
 
-use crate::approval::{ANSWER_MAX, deploy_model};
-use crate::server::{Servers, new_folder};
+use crate::approval::{connect, deploy_model};
+use crate::server::Servers;
 use crate::{Options, figure};
 
 const MODEL: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
@@ -48,18 +48,14 @@ pub(crate) async fn measure(options: &Options) -> Result<(), String> {
 }
 
 async fn run(options: &Options) -> Done<()> {
-    let people = options.waiting / REQUESTS_OF_PERSON;
+    let people = options.listed() / REQUESTS_OF_PERSON;
     if people < 2 {
         return Err(format!("--waiting must be at least {}", 2 * REQUESTS_OF_PERSON).into());
     }
-    let (folder, token) = (new_folder(options)?, Uuid::new_v4().to_string());
-    let file = folder.path().join("root");
-    std::fs::write(&file, &token)?;
-    let access = format!("[access]\nroot_token_file = '{}'\n", file.display());
-    let servers = Servers::start_with(1, options, &access).await?;
-    let root = connect(&servers, token).await?;
+    let servers = Servers::start_with_sign_in(1, options).await?;
+    let root = connect(&servers.endpoints[0], servers.token.as_deref()).await?;
     deploy_model(&root, "expense.bpmn", MODEL).await?;
-    let requests = (0..options.waiting).map(|at| request(&root, at, people));
+    let requests = (0..options.listed()).map(|at| request(&root, at, people));
     stream::iter(requests).buffer_unordered(REQUESTS_MAX).try_collect::<()>().await?;
     servers.rest().await;
     let mut turn = 0;
@@ -97,20 +93,10 @@ fn person(number: usize, people: usize) -> String {
     format!("person-{}", number % people)
 }
 
-async fn connect(servers: &Servers, token: String) -> Done<Client> {
-    let options = quorate_client::Options {
-        call_timeout: ANSWER_MAX,
-        attempt_timeout: ANSWER_MAX,
-        credentials: Credentials { token: Some(token), ..Credentials::default() },
-        ..Default::default()
-    };
-    Ok(Client::connect(servers.endpoints.clone(), options).await?)
-}
-
 /// A client of a person without rights. As in the console, the counts are read before a list.
 async fn sign_in(servers: &Servers, root: &Client, user: &str) -> Done<Client> {
     let token = v1::CreateTokenRequest { owner: user.into(), rights: Vec::new(), lasts_ms: None };
-    let client = connect(servers, root.call(token).await?.secret).await?;
+    let client = connect(&servers.endpoints[0], Some(&root.call(token).await?.secret)).await?;
     client.call(v1::CountInboxRequest { user: user.into(), ..Default::default() }).await?;
     Ok(client)
 }

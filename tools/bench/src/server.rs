@@ -22,6 +22,8 @@ pub(crate) struct Servers {
     children: Vec<Child>,
     /// `http://host:port` of each.
     pub(crate) endpoints: Vec<String>,
+    /// What their clients sign in with.
+    pub(crate) token: Option<String>,
     admin: Vec<SocketAddr>,
     folder: TempDir,
 }
@@ -38,10 +40,37 @@ impl Servers {
         options: &Options,
         more: &str,
     ) -> Result<Self, String> {
-        let folder = new_folder(options)?;
+        Self::start_in(new_folder(options)?, count, options, more).await
+    }
+
+    /// The same with a root token.
+    pub(crate) async fn start_with_sign_in(
+        count: usize,
+        options: &Options,
+    ) -> Result<Self, String> {
+        let (folder, token) = (new_folder(options)?, uuid::Uuid::new_v4().to_string());
+        let file = folder.path().join("root");
+        std::fs::write(&file, &token).map_err(|error| format!("{}: {error}", file.display()))?;
+        let access = format!("[access]\nroot_token_file = '{}'\n", file.display());
+        let mut servers = Self::start_in(folder, count, options, &access).await?;
+        servers.token = Some(token);
+        Ok(servers)
+    }
+
+    async fn start_in(
+        folder: TempDir,
+        count: usize,
+        options: &Options,
+        more: &str,
+    ) -> Result<Self, String> {
         let ports = free_ports(count * 3)?;
-        let mut servers =
-            Self { children: Vec::new(), endpoints: Vec::new(), admin: Vec::new(), folder };
+        let mut servers = Self {
+            children: Vec::new(),
+            endpoints: Vec::new(),
+            token: None,
+            admin: Vec::new(),
+            folder,
+        };
         let peers: Vec<String> = (0..count)
             .map(|at| {
                 format!("{{ id = {}, address = \"127.0.0.1:{}\" }}", at + 1, ports[at * 3 + 1])
@@ -49,7 +78,7 @@ impl Servers {
             .collect();
         for at in 0..count {
             let of = &ports[at * 3..at * 3 + 3];
-            let data = servers.folder.path().join(format!("node-{}", at + 1));
+            let data = servers.data_of(at);
             let partitions = options
                 .partitions
                 .map_or_else(String::new, |count| format!("partitions = {count}\n"));
@@ -89,7 +118,12 @@ impl Servers {
 
     /// The data folder of the first node.
     pub(crate) fn data(&self) -> PathBuf {
-        self.folder.path().join("node-1")
+        self.data_of(0)
+    }
+
+    /// The data folder of the node at this index.
+    pub(crate) fn data_of(&self, at: usize) -> PathBuf {
+        self.folder.path().join(format!("node-{}", at + 1))
     }
 
     /// Kills the first node, starts it again and waits until it is ready. Returns when it was started.
@@ -110,7 +144,7 @@ impl Servers {
         while self.children[at].try_wait().map_err(|error| error.to_string())?.is_none() {
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
-        let data = self.folder.path().join(format!("node-{}", at + 1));
+        let data = self.data_of(at);
         let (config, log) = (data.with_extension("toml"), data.with_extension("log"));
         self.children[at] =
             spawn(options, &["server", "--config", &config.to_string_lossy()], &log)?;
@@ -187,25 +221,33 @@ pub(crate) fn spawn(options: &Options, arguments: &[&str], log: &Path) -> Result
     let program = program(options)?;
     let out = File::create(log).map_err(|error| format!("{}: {error}", log.display()))?;
     let err = out.try_clone().map_err(|error| error.to_string())?;
-    Command::new(&program)
+    let mut command = Command::new(&program);
+    if let Some(cores) = &options.server_cores {
+        command = Command::new("taskset");
+        command.args(["--cpu-list", cores]).arg(&program);
+    }
+    command
         .args(arguments)
         .stdin(Stdio::null())
         .stdout(out)
         .stderr(err)
         .spawn()
-        .map_err(|error| format!("{}: {error}", program.display()))
+        .map_err(|error| format!("{}: {error}", command.get_program().display()))
 }
 
 pub(crate) fn program(options: &Options) -> Result<PathBuf, String> {
-    if let Some(program) = &options.server {
-        return Ok(program.clone());
-    }
+    let found = options.server.clone().map_or_else(|| program_beside("quorate"), Ok);
+    found.map_err(|why| format!("{why}; run `make build`, or name one with --server"))
+}
+
+/// A program in the folder of this one.
+pub(crate) fn program_beside(name: &str) -> Result<PathBuf, String> {
     let own = std::env::current_exe().map_err(|error| error.to_string())?;
-    let program = own.with_file_name("quorate");
+    let program = own.with_file_name(name);
     if program.exists() {
         return Ok(program);
     }
-    Err(format!("{} is not there; run `make build`, or name one with --server", program.display()))
+    Err(format!("{} is not there", program.display()))
 }
 
 /// Ports that nobody listens on.

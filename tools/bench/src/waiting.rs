@@ -1,15 +1,28 @@
 //! Measures what very many waiting instances cost: for each approval beside them, and for a restart.
 
+use std::time::Instant;
+
 use crate::approval::{closed_loop, connections, deploy, start_all, start_request};
 use crate::server::Servers;
 use crate::{Options, figure};
+
+/// Instances that wait, unless `--waiting` says otherwise.
+const WAITING: usize = 10_000_000;
+/// Starts between two lines about the progress.
+const STEP: usize = 500_000;
 
 /// Measures a full and an empty server in turns. The instances wait in the inbox that approvals read.
 pub(crate) async fn measure(options: &Options) -> Result<(), String> {
     let mut full = Servers::start(1, options).await?;
     deploy(&full).await?;
     let clients = connections(&full, options.connections).await?;
-    start_all(&clients, options.waiting, |_| start_request()).await?;
+    let (count, since) = (options.waiting.unwrap_or(WAITING), Instant::now());
+    for done in (0..count).step_by(STEP) {
+        let step = STEP.min(count - done);
+        start_all(&clients, step, |_| start_request()).await?;
+        eprintln!("waiting: {} of {count} started in {:.0?}", done + step, since.elapsed());
+    }
+    full.rest().await;
     let empty = Servers::start(1, options).await?;
     deploy(&empty).await?;
     let cost = async |servers: &Servers, time| {
@@ -26,6 +39,7 @@ pub(crate) async fn measure(options: &Options) -> Result<(), String> {
         ratios.push(cost(&full, options.window()).await? / cost(&empty, options.window()).await?);
     }
     figure::print("waiting_cost", &ratios, "times");
+    figure::print("waiting_rss_mib", &[full.resident_mib()], "MiB");
     for _ in 0..options.runs {
         // The kill comes right after work, so the server has to apply entries again.
         closed_loop(&full, options, options.warmup()).await?;
