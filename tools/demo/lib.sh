@@ -51,19 +51,19 @@ said() {
     check "$what, exit code" "$found" "$expected"
 }
 
-# Ports that nobody listens on: for seven nodes, and for the ERP.
+# Ports that nobody listens on: for nine nodes, and for the ERP.
 choose_ports() {
     local port found=()
-    while [[ ${#found[@]} -lt 22 ]]; do
+    while [[ ${#found[@]} -lt 28 ]]; do
         port=$((20000 + RANDOM % 10000))
         if [[ " ${found[*]} " != *" $port "* ]] && ! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
             found+=("$port")
         fi
     done
-    client_port=(0 "${found[@]:0:7}")
-    peer_port=(0 "${found[@]:7:7}")
-    admin_port=(0 "${found[@]:14:7}")
-    erp_port=${found[21]}
+    client_port=(0 "${found[@]:0:9}")
+    peer_port=(0 "${found[@]:9:9}")
+    admin_port=(0 "${found[@]:18:9}")
+    erp_port=${found[27]}
 }
 
 write_config() {
@@ -75,7 +75,7 @@ data = "$folder/data-$1"
 [cluster]
 id = "demo"
 generation = $generation
-partitions = 4
+partitions = 8
 peers = [
 $(for peer in "${founders[@]}"; do echo "    { id = $peer, address = \"127.0.0.1:${peer_port[peer]}\" },"; done)
 ]
@@ -202,6 +202,29 @@ complete_jobs() {
             count=$((count + 1))
         done < <(quorate job activate "$1" --max 10 --worker desk --wait 2s --get jobs.\*.key,jobs.\*.attempt)
     done
+}
+
+# The number of partitions and of expenses that a node holds.
+holds() {
+    local storage=(quorate storage --endpoint "https://127.0.0.1:${client_port[$1]}")
+    printf '%s ' "$("${storage[@]}" --get partitions.#)"
+    "${storage[@]}" --get definitions.\*.definition_key,definitions.\*.instances |
+        awk '$1 == "expense" { print $2 }'
+}
+
+# start_batch FIRST LAST: starts these expenses, and prints the key and the partition of each.
+start_batch() {
+    seq "$1" "$2" | xargs -P 4 -I NUMBER "$program" start expense --business-key batch-NUMBER --initiator ann \
+        -v amount=50 -v answer_within=PT1H --get instance_key,position.partition
+}
+
+# approve_all FILE: mia approves the instances of the file, slowly until the cluster has grown. Prints each that was acknowledged.
+approve_all() {
+    local key
+    while read -r key _; do
+        quorate task complete --instance "$key" --node manager-review --user mia --group managers --decision approve --get instance_key
+        [[ -e $folder/grown ]] || sleep 0.2
+    done <"$1"
 }
 
 # Starts a definition and does whatever waits, as whoever may, until it ends.

@@ -2,7 +2,8 @@
 # Three nodes on this machine: an expense approval by several people, a killed leader, and a contract that
 # goes back, is taken back, gets one more approver and is corrected. Then a purchase, for which the engine calls an ERP,
 # and one that is returned after its payment, and refunded.
-# At last a fourth node joins, and the first one leaves; the cluster is saved, and restored into a new one.
+# Then a fourth node joins, and the first one leaves; the cluster is saved, and restored into a new one.
+# That one grows to five nodes and gets more partitions while approvals run.
 #
 #   tools/demo/run.sh              the demo
 #   tools/demo/run.sh MODEL        the same, and drives the processes of this BPMN file to their ends
@@ -21,7 +22,7 @@ program=${QUORATE:-${CARGO_TARGET_DIR:-target}/debug/quorate}
 [[ -x $program ]] || { echo "demo: $program is not there; run: make demo" >&2; exit 2; }
 program=$(realpath -- "$program")
 
-seconds_max=120
+seconds_max=180
 folder=$(mktemp -d "${TMPDIR:-/tmp}/quorate-demo.XXXXXX")
 pids=(0 0 0 0)
 # shellcheck source=tools/demo/lib.sh
@@ -282,6 +283,50 @@ check "outcome of trip-7" "$(quorate instance get "${instance[7]}" --get standin
 check "the start of trip-1 again, after the restore" "$("${start_main[@]}" --get created,standing.instance_key)" "false"$'\t'"$main"
 check "the token of mia still counts" "$(QUORATE_TOKEN=$mia quorate whoami --get user)" mia
 
+step "thirty expenses wait for mia; each of the three nodes holds all of them"
+say "quorate start expense --business-key batch-1 ...   # up to batch-30"
+start_batch 1 30 >"$folder/batch"
+run quorate cluster wait --caught-up --timeout 30s >/dev/null
+run quorate storage --endpoint "https://127.0.0.1:${client_port[5]}"
+before=()
+for node in 5 6 7; do before[node]=$(holds "$node"); done
+
+step "while she approves them, two nodes join and two partitions are added"
+approve_all "$folder/batch" >"$folder/approved" &
+pids[10]=$!
+run quorate cluster replicas 3 >/dev/null
+for node in 8 9; do
+    run quorate cert node "$node" --cluster demo --dir "$folder/certs"
+    write_config "$node"
+    start_node "$node"
+    run quorate cluster add "$node" --address "127.0.0.1:${peer_port[node]}" >/dev/null
+done
+run quorate cluster partitions 10 >/dev/null
+printf 'approvals while the cluster grew: %s\n' "$(wc -l <"$folder/approved")"
+touch "$folder/grown"
+wait "${pids[10]}" || fail "an approval has failed while the cluster grew"
+pids[10]=0
+run quorate cluster wait --caught-up --timeout 30s
+
+step "checking that no approval was lost, and that each of the first three nodes holds less"
+check "approvals that were acknowledged" "$(wc -l <"$folder/approved")" 30
+batch=(quorate instance list --definition expense --business-key-prefix batch- --limit 1000 --endpoint "https://127.0.0.1:${client_port[9]}")
+check "expenses that node 9 lists" "$("${batch[@]}" --get instances.#)" 30
+check "those that still wait for mia" "$("${batch[@]}" --node manager-review --get instances.#)" 0
+run quorate storage --endpoint "https://127.0.0.1:${client_port[5]}"
+for node in 5 6 7; do
+    read -r had_partitions had_expenses <<<"${before[node]}"
+    read -r partitions expenses <<<"$(holds "$node")"
+    less="node $node holds $partitions partitions and $expenses expenses, and held $had_partitions and $had_expenses"
+    [[ $partitions -lt $had_partitions && $expenses -lt $had_expenses ]] || fail "$less"
+    printf 'ok: %s\n' "$less"
+done
+
+step "old business keys keep their instances, and new ones also go to the new partitions"
+check "the start of trip-1 again, after the growth" "$("${start_main[@]}" --get created,standing.instance_key)" "false"$'\t'"$main"
+check "the first 4 of the batch, started again, that are new" "$(start_batch 1 4 | grep -cvxFf "$folder/batch")" 0
+check "new partitions that get some of 8 new expenses" "$(start_batch 31 38 | awk '$2 >= 8 { print $2 }' | sort -u | xargs)" "8 9"
+
 step "stopping the nodes"
-for node in 5 6 7; do stop_node "$node"; done
+for node in 5 6 7 8 9; do stop_node "$node"; done
 echo "demo: ok"
