@@ -32,7 +32,7 @@ pub enum OpenError {
     },
     /// The cluster was created with another number of partitions.
     #[error(
-        "the cluster was created with {found} partitions, {wanted} are configured; the number can't be changed later"
+        "the cluster was created with {found} partitions, {wanted} are configured; keep that setting, and add more with `quorate cluster partitions`"
     )]
     OtherPartitions {
         /// Partitions in the folder.

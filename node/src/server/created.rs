@@ -88,9 +88,10 @@ impl Created {
 
     async fn follow(self: Arc<Self>, host: Arc<Host>, serves: impl Fn() -> bool) {
         let (mut revision, mut tasks) = (0, BTreeMap::<String, JoinHandle<()>>::new());
+        let mut has_served = false;
         loop {
-            // Before the node serves, a tenant is one that the cluster had without it.
-            let is_old = !serves();
+            // Up to the first look after the node serves, a tenant is one that the cluster had without it.
+            let is_old = !std::mem::replace(&mut has_served, serves());
             if let Ok(Some(list)) = CreatedTenants::read(&host.server.groups.first.reader, revision)
             {
                 revision = list.revision;

@@ -73,16 +73,18 @@ fn the_drain_of_the_server_holds_for_its_tenants_and_is_audited() {
     let site = Site::start(3, TENANT);
     let (operator, tenant) = (site.caller("olga", "operate"), site.at(2, &root_token("b")));
     let led = |who: &Caller| leaders(&who.good("GetStatus", json!({})));
-    wait_for("node 1 leads", || [&operator, &tenant].iter().all(|it| led(it)[0] == 1));
-    tenant.good("DrainNode", json!({"node_id": 1}));
-    assert_eq!(operator.good("GetStatus", json!({}))["nodes"][0]["drained"], false);
-    tenant.good("DrainNode", json!({"node_id": 1, "undo": true}));
-    wait_for("node 1 leads again", || led(&tenant)[0] == 1);
+    wait_for("each begins at another node", || {
+        led(&operator)[..2] == [1, 2] && led(&tenant)[0] == 2
+    });
+    tenant.good("DrainNode", json!({"node_id": 2}));
+    assert_eq!(operator.good("GetStatus", json!({}))["nodes"][1]["drained"], false);
+    tenant.good("DrainNode", json!({"node_id": 2, "undo": true}));
+    wait_for("node 2 leads again", || led(&tenant)[0] == 2);
 
-    operator.good("DrainNode", json!({"node_id": 1}));
-    wait_for("the tenant follows", || led(&tenant).iter().all(|it| *it > 1));
+    operator.good("DrainNode", json!({"node_id": 2}));
+    wait_for("the tenant follows", || led(&tenant).iter().all(|it| *it != 2));
     assert_eq!(
-        tenant.code("DrainNode", json!({"node_id": 1, "undo": true})),
+        tenant.code("DrainNode", json!({"node_id": 2, "undo": true})),
         "OPERATION_NOT_POSSIBLE"
     );
     operator.good("TransferLeader", json!({"partition": 1, "to": 3}));

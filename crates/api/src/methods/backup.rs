@@ -20,8 +20,9 @@ use super::{Handler, Methods, grpc};
 use crate::Api;
 use crate::access::{Pass, Proof, Rule};
 use crate::error::{Answered, ApiError};
+use cluster::config::CreatedTenant;
 use cluster::outside::NodeOutside;
-use cluster::router::{Content, Source, View, cut, unavailable};
+use cluster::router::{Content, CreatedTenants, Source, View, cut, unavailable};
 use reads::convert;
 
 /// Most backups that one node sends at a time.
@@ -58,11 +59,14 @@ async fn open(
     let check = |api: &Api| tenants(api).map(drop);
     let api = api.for_audited_stream(pass, Rule::of(proto::TAKE_BACKUP), check).await?;
     let local = api.local()?;
-    let Wanted { tenants, created, awake } = wanted(&api, request.created_tenant).await?;
+    let (tenants, awake) = wanted(&api, &request).await?;
     let has_all = tenants[0].router.config.check_no_tenant_is_left_out();
     has_all.map_err(|why| ApiError::new("OPERATION_NOT_POSSIBLE", why))?;
     let seat = local.backups.take("", "backups", BACKUPS_MAX)?;
     let (views, stops) = (cut(&tenants).await?, local.router.draining.clone());
+    // After the cut this node has applied the list that the backup contains.
+    let created = if awake.is_none() { created(&api, &request)? } else { Vec::new() };
+    let created = created.iter().map(CreatedTenant::folder).collect();
     let (parts, mut receiver) = mpsc::channel(1);
     // A task of its own lets go of the rows even if nobody reads the stream.
     tokio::spawn(async move {
@@ -84,38 +88,40 @@ async fn open(
     Ok(stream::poll_fn(move |context| receiver.poll_recv(context)))
 }
 
-/// What one backup is of.
-struct Wanted {
-    tenants: Arc<[Source]>,
-    /// The folders of the created tenants, if it is that of the server.
-    created: Vec<String>,
-    awake: Option<Box<dyn Send + Sync>>,
-}
-
-async fn wanted(api: &Api, folder: Option<String>) -> Answered<Wanted> {
-    let (local, tenants) = (api.local()?, Source::founded(&tenants(api)?));
-    let all = local.router.created_tenants().await?.by_name;
+/// The created tenants that this node knows of, if the caller may have them and will ask for them.
+fn created(api: &Api, request: &v1::TakeBackupRequest) -> Answered<Vec<CreatedTenant>> {
+    let all =
+        CreatedTenants::read(&api.local()?.router.groups.first.reader, 0).map_err(unavailable)?;
+    let all = Vec::from_iter(all.unwrap_or_default().by_name.into_values());
     if !all.is_empty() {
         check_root(api)?;
+        let message = "this client would leave the created tenants out; use a newer one";
+        request
+            .created_tenant
+            .as_ref()
+            .ok_or_else(|| ApiError::new("OPERATION_NOT_POSSIBLE", message))?;
     }
-    let not_possible = |why: &str| Err(ApiError::new("OPERATION_NOT_POSSIBLE", why));
-    match folder.as_deref() {
-        None if !all.is_empty() => {
-            not_possible("this client would leave the created tenants out; use a newer one")
-        }
-        None | Some("") => Ok(Wanted {
-            tenants,
-            created: all.values().map(|it| it.folder()).collect(),
-            awake: None,
-        }),
-        Some(folder) => match all.values().find(|it| it.folder() == folder) {
-            None => not_possible("the tenant has been removed meanwhile; take the backup again"),
-            Some(tenant) => {
-                let (source, awake) = local.created()?.wake(&tenant.name).await?;
-                Ok(Wanted { tenants: [source].into(), created: Vec::new(), awake: Some(awake) })
-            }
-        },
+    Ok(all)
+}
+
+/// What the backup is of. A created tenant stays awake as long as the second value is kept.
+async fn wanted(
+    api: &Api,
+    request: &v1::TakeBackupRequest,
+) -> Answered<(Arc<[Source]>, Option<Box<dyn Send + Sync>>)> {
+    let (configured, folder) = (Source::founded(&tenants(api)?), request.created_tenant());
+    if folder.is_empty() {
+        return Ok((configured, None));
     }
+    let tenant =
+        created(api, request)?.into_iter().find(|it| it.folder() == folder).ok_or_else(|| {
+            ApiError::new(
+                "OPERATION_NOT_POSSIBLE",
+                "there is no such tenant any more; take the backup again",
+            )
+        })?;
+    let (source, awake) = api.local()?.created()?.wake(&tenant.name).await?;
+    Ok(([source].into(), Some(awake)))
 }
 
 /// All configured tenants, if the caller may have them. Whoever keeps the people of one tenant can get each of

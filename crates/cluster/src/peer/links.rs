@@ -34,6 +34,11 @@ impl Links {
         self.members.roster().members.keys().filter_map(|node| self.get(*node)).collect()
     }
 
+    /// True while a node ran release 0.1.0 when it last greeted. The cluster can't have grown then.
+    pub(crate) fn has_first_release(&self) -> bool {
+        self.read().values().any(|it| it.is_of_first_release())
+    }
+
     /// Those links, and the ones to nodes that only the configuration names.
     pub fn called(&self) -> Vec<Arc<Link>> {
         self.read().values().cloned().collect()

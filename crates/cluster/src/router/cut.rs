@@ -63,7 +63,8 @@ pub async fn cut(tenants: &[Source]) -> Result<Vec<View>, Failure> {
         let (resume, since) = (CancellationToken::new(), Instant::now());
         let paused = resume.clone().drop_guard();
         tenants.iter().for_each(|it| it.router.pause_everywhere(length, &resume));
-        if let Ok(found) = timeout(length, settle(tenants, indexes, until)).await {
+        let settled = timeout(length, settle(tenants, indexes, until)).await;
+        if let Some(found) = settled.ok().and_then(Result::transpose) {
             let paused_ms = since.elapsed().as_millis() as u64;
             return found.inspect(|_| tracing::info!(event = "backup_cut", paused_ms));
         }
@@ -147,18 +148,18 @@ async fn wait_until_agreed(tenants: &[Source], until: Instant) -> Result<(), Fai
     Ok(())
 }
 
-/// Freezes the rows until no leader has committed more.
+/// Freezes the rows until no leader has committed more. None if another node can't freeze them now.
 async fn settle(
     tenants: &[Source],
     mut indexes: Vec<Vec<u64>>,
     until: Instant,
-) -> Result<Vec<View>, Failure> {
+) -> Result<Option<Vec<View>>, Failure> {
     loop {
         let views = tenants.iter().zip(&indexes).map(|(it, indexes)| View::of(&it.router, indexes));
         let mut views = match try_join_all(Vec::from_iter(views)).await {
             // A holder may be behind, or its replica so new that nobody has compared it yet.
             Err(_) if tenants.iter().any(|it| it.router.groups.layout().revision > 0) => {
-                return std::future::pending().await;
+                return Ok(None);
             }
             views => views?,
         };
@@ -168,7 +169,7 @@ async fn settle(
         let mut pairs = frozen.iter().flatten().zip(indexes.iter().flatten());
         if has_all(tenants, &frozen) && pairs.all(|(frozen, committed)| frozen >= committed) {
             views.iter_mut().for_each(|view| view.at = at);
-            return Ok(views);
+            return Ok(Some(views));
         }
     }
 }

@@ -43,6 +43,11 @@ impl Router {
 
     /// Raises the number of partitions. Then waits until the new ones take instances, or `wait` is over.
     pub async fn add_partitions(&self, count: u16, wait: Duration) -> Result<(), Failure> {
+        if self.config.has_test_clock {
+            return Err(not_possible(
+                "the test clock knows only one partition; use `quorate server`".into(),
+            ));
+        }
         self.accounts.exchange().await;
         let with_more = |now: &Layout| {
             match now.planned() {

@@ -112,8 +112,7 @@ impl Router {
 
     /// A layout that is at least as new as every one that was committed when this was called.
     pub async fn newest_layout(&self) -> Result<Arc<Layout>, Failure> {
-        // A layout needs a level that no cluster has while such a node is in it.
-        if self.links.all().iter().any(|it| it.is_of_first_release()) {
+        if self.links.has_first_release() {
             return Ok(self.groups.layout());
         }
         let (first, ask) = (Partition(0), &ReplicaAsk::Layout);

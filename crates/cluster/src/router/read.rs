@@ -153,7 +153,8 @@ impl Router {
     ) -> Result<ReadAnswer, Failure> {
         loop {
             let count = self.partitions();
-            let freshness = Freshness { partitions: Some(count), ..read.freshness.clone() };
+            let partitions = Some(count).filter(|_| !self.links.has_first_release());
+            let freshness = Freshness { partitions, ..read.freshness.clone() };
             let first = &Read { query: read.query.boxed(), freshness };
             let parts = (0..count).map(Partition).map(|partition| async move {
                 let read = if partition.0 == 0 { first } else { read };
