@@ -21,6 +21,12 @@ pub fn start_of(definition: &str, key: &str) -> v1::StartInstanceRequest {
     }
 }
 
+/// A request id that is always the same for one name.
+#[must_use]
+pub fn request_id(name: &str) -> String {
+    uuid::Uuid::new_v5(&uuid::Uuid::nil(), name.as_bytes()).to_string()
+}
+
 /// Completes a task as `operator`.
 #[must_use]
 pub fn completion(

@@ -7,6 +7,9 @@ use crate::history::Line;
 use crate::placement::partition_of;
 use crate::replicas::View;
 
+/// The kind of the first fact that a feed must have.
+const STARTED: &str = "process.started";
+
 /// An entry of a feed, as its reader got it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FeedFact {
@@ -35,7 +38,8 @@ pub fn check_names(history: &[Line], mut instances: BTreeMap<i64, View>) -> Vec<
     refused.chain(operations::starts(&done, &instances)).collect()
 }
 
-/// The feeds have told exactly the facts of each instance, in their order, and in its own partition.
+/// The feeds have told exactly the facts of each instance, in their order, and in its own partition. They
+/// begin with the step that starts it, and leave out what was only proposed before.
 #[must_use]
 pub fn check_feeds(told: &[FeedFact], instances: &BTreeMap<i64, View>) -> Vec<Violation> {
     let mut by_instance = BTreeMap::from_iter(instances.keys().map(|key| (*key, Vec::new())));
@@ -46,6 +50,9 @@ pub fn check_feeds(told: &[FeedFact], instances: &BTreeMap<i64, View>) -> Vec<Vi
     let wrong = by_instance.into_iter().filter_map(|(key, told)| {
         let facts = instances.get(&key).into_iter().flat_map(|it| &it.facts);
         let facts = Vec::from_iter(facts.map(|it| (partition_of(key), it.sequence, &*it.kind)));
+        let started = facts.iter().position(|it| it.2 == STARTED).unwrap_or(facts.len());
+        let before = facts[..started].iter().take_while(|it| told.first() != Some(*it)).count();
+        let facts = &facts[before..];
         let at = (0..told.len().max(facts.len())).find(|at| told.get(*at) != facts.get(*at))?;
         let what =
             format!("instance {key} has {:?}, and the feed {:?}", facts.get(at), told.get(at));
@@ -61,7 +68,7 @@ mod tests {
     use crate::replicas::Fact;
 
     fn view(name: &str) -> View {
-        let fact = |sequence| Fact { sequence, kind: "some".into(), ..Fact::default() };
+        let fact = |sequence| Fact { sequence, kind: STARTED.into(), ..Fact::default() };
         View {
             business_key: None,
             version: 2,
@@ -95,7 +102,7 @@ mod tests {
                 partition,
                 instance,
                 sequence,
-                kind: "some".into(),
+                kind: STARTED.into(),
             };
             check_feeds(&Vec::from_iter(told.iter().map(fact)), &[(7, view("a"))].into()).len()
         };

@@ -15,6 +15,7 @@ use rand::{Rng as _, SeedableRng as _};
 use crate::checker::FeedFact;
 use crate::history::{Op, Recorder, Res};
 use crate::models::Draft;
+use crate::requests::request_id;
 use crate::workload::{Shop, res};
 
 /// Definition key of the instances whose names are repeated.
@@ -57,7 +58,7 @@ impl Names {
             let start = v1::StartInstanceRequest {
                 definition_key: NAMES.into(),
                 business_key: is_key.then(|| name.clone()),
-                request_id: (!is_key).then(|| name.clone()),
+                request_id: (!is_key).then(|| request_id(&name)),
                 variables_json: format!(r#"{{"name":"{name}","amount":{amount}}}"#),
                 ..Default::default()
             };

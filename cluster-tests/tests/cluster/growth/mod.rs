@@ -100,7 +100,7 @@ async fn start_names(client: &Client, definition: &str, numbers: std::ops::Range
         let start = v1::StartInstanceRequest {
             definition_key: definition.into(),
             business_key: (number % 2 == 0).then(|| name.clone()),
-            request_id: (number % 2 == 1).then_some(name),
+            request_id: (number % 2 == 1).then(|| request_id(&name)),
             ..Default::default()
         };
         client.call(start).await.expect("it starts").instance_key
