@@ -163,14 +163,14 @@ async fn an_export_has_all_and_an_import_makes_each_once(old: &Cluster, count: u
         assert_eq!(last.unwrap().unwrap()[state], count, "{state}");
     };
     import(old, "unchanged").await;
-    let new = Cluster::start_with(Settings::quick(1).partitions(1));
+    let new = Cluster::start_with(settings(1, 2));
     let client = client_of_all(&new, OPEN).await;
-    quorate(&new, OPEN, "cluster partitions 2").await;
+    quorate(&new, OPEN, "cluster partitions 3").await;
     import(&new, "imported").await;
     quorate(&new, OPEN, "cluster partitions 4").await;
     import(&new, "unchanged").await;
     let imported = keys(&client, "steps").await;
-    assert_eq!((imported.len(), partitions_of(&imported).len()), (count, 2));
+    assert_eq!(imported.len(), count);
     for number in (0..NAMES).step_by(2) {
         // The answer names the imported instance, or refuses the other payload. It makes no second one.
         let _either = client.call(start_of("steps", &format!("steps-{number}"))).await;

@@ -97,12 +97,12 @@ impl Outsider {
 
     async fn commands_and_reads(&self) {
         assert_eq!(start_names(&self.client, "far", 0..60).await, self.all);
-        let (key, ann) = (self.afar[0], person("ann", &["far"]));
-        let claimed = self.others.call(claim(self.task(key).await, ann)).await.unwrap();
+        let (key, fay) = (self.afar[0], person("fay", &["far"]));
+        let claimed = self.others.call(claim(self.task(key).await, fay)).await.unwrap();
         let stale = self.client.stale().at_least(Vec::from_iter(claimed.position));
         for reader in [&self.client, &stale] {
             let found = look(reader, key).await.unwrap();
-            assert_eq!(task_at(&found.standing, "ask").assignee.as_deref(), Some("ann"));
+            assert_eq!(task_at(&found.standing, "ask").assignee.as_deref(), Some("fay"));
             assert_eq!(found.position.unwrap().partition, self.partition);
             assert_eq!(trace(reader, key).await, trace(&self.others, key).await);
             assert_eq!(code(look(reader, key + (1 << 40)).await), "INSTANCE_NOT_FOUND");
@@ -117,7 +117,7 @@ impl Outsider {
         assert_eq!(positions.len(), usize::from(PARTITIONS));
         for reader in [self.client.clone(), self.client.stale().at_least(positions)] {
             assert_eq!(keys(&reader, "far").await, all);
-            let mut inbox = inbox_of(person("ann", &["far"]), 25);
+            let mut inbox = inbox_of(person("fay", &["far"]), 25);
             let mut tasks = Vec::new();
             inbox.with_versions = true;
             loop {
@@ -167,8 +167,8 @@ impl Outsider {
         let command = async {
             // If the others do not wait yet, the test shows less but still passes.
             tokio::time::sleep(Duration::from_millis(300)).await;
-            let ann = person("ann", &["far"]);
-            complete(&self.others, self.task(key).await, ann, "approve").await.unwrap();
+            let fay = person("fay", &["far"]);
+            complete(&self.others, self.task(key).await, fay, "approve").await.unwrap();
         };
         let all = async {
             tokio::join!(
@@ -210,8 +210,8 @@ impl Outsider {
         let drain = |undo| self.client.call(v1::DrainNodeRequest { node_id: nodes[0], undo });
         let drained = drain(false).await.unwrap();
         assert!(drained.partitions.iter().all(|it| it.leader != Some(nodes[0])), "{drained:?}");
-        let ann = person("ann", &["far"]);
-        complete(&self.client, self.task(self.afar[2]).await, ann, "approve").await.unwrap();
+        let fay = person("fay", &["far"]);
+        complete(&self.client, self.task(self.afar[2]).await, fay, "approve").await.unwrap();
         drain(true).await.unwrap();
     }
 }
