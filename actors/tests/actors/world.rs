@@ -166,7 +166,9 @@ impl Data {
             }
             Record::Number(_)
             | Record::Import(_)
-            | Record::Rules(_) | Record::Growth(_) | Record::DirectoryWithRows(..) => {
+            | Record::Rules(_)
+            | Record::Growth(_)
+            | Record::DirectoryWithRows(..) => {
                 unreachable!("the real store tests these")
             }
             Record::Batch(batch) => self.apply_batch(batch),

@@ -188,7 +188,7 @@ impl Rig {
             .env("QUORATE_LISTEN__PEER", self.cluster.peer_address(node))
             .env("QUORATE_LISTEN__ADMIN", self.cluster.admin(node).trim_start_matches("http://"))
             .envs(self.plan.bug.iter().map(|bug| (planted::VARIABLE, bug)));
-        if self.plan.growing && self.plan.seed % 3 == 0 {
+        if self.plan.growing && self.plan.seed.is_multiple_of(3) {
             command.env("QUORATE_NODE__ZONE", format!("zone-{}", node % 3));
         }
         seat.clock.give_to(&mut command);

@@ -63,11 +63,17 @@ impl Cluster {
     fn config(&self, at: usize, addresses: &Addresses) -> Config {
         let peers = self.addresses.iter().zip(1..);
         Config {
-            node: NodeConfig { id: at as u64 + 1, data: self.data(at), heal: true },
+            node: NodeConfig {
+                id: at as u64 + 1,
+                data: self.data(at),
+                heal: true,
+                zone: String::new(),
+            },
             cluster: ClusterConfig {
                 generation: 1,
                 id: "test".into(),
                 partitions: 4,
+                replicas: 3,
                 peers: peers
                     .map(|(of, id)| PeerConfig { id, address: of.peer.to_string() })
                     .collect(),

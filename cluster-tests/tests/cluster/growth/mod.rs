@@ -99,7 +99,7 @@ async fn start_names(client: &Client, definition: &str, numbers: std::ops::Range
         let name = format!("{definition}-{number}");
         let start = v1::StartInstanceRequest {
             definition_key: definition.into(),
-            business_key: (number % 2 == 0).then(|| name.clone()),
+            business_key: (number.is_multiple_of(2)).then(|| name.clone()),
             request_id: (number % 2 == 1).then(|| request_id(&name)),
             ..Default::default()
         };

@@ -238,6 +238,7 @@ fn number_used(node: NodeId, why: &str) -> Failure {
 
 #[cfg(test)]
 mod tests {
+    use super::super::layout::Layout;
     use super::*;
 
     fn roster(nodes: u64) -> Roster {
@@ -289,9 +290,7 @@ mod tests {
 
     #[test]
     fn preferred_leaders_take_turns() {
-        let leaders = |offset| {
-            crate::members::Layout::founded(4, 1).preferred_leaders(&roster(3).voters(), offset)
-        };
+        let leaders = |offset| Layout::founded(4, 1).preferred_leaders(&roster(3).voters(), offset);
         assert_eq!(leaders(0), [1, 2, 3, 1].map(Some));
         assert_eq!(leaders(1), [2, 3, 1, 2].map(Some));
     }

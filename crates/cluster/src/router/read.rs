@@ -225,7 +225,7 @@ impl Router {
         let found =
             try_join_all(Vec::from_iter(positions.iter().copied().map(of_partition))).await?;
         let mut found =
-            HashMap::<_, _>::from_iter(found.into_iter().flatten().map(|it| (it.key.clone(), it)));
+            HashMap::<_, _>::from_iter(found.into_iter().flatten().map(|it| (it.key, it)));
         Ok(items.iter().filter_map(|it| found.remove(&reads::convert::key(it.key))).collect())
     }
 

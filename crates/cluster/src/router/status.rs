@@ -18,8 +18,9 @@ impl Router {
         self.accounts.exchange().await;
         let (mut roster, mut addresses) =
             (self.links.members.roster(), self.links.members.addresses());
-        // A node may hear that it was removed, and never get the roster that says so.
-        if roster.removed.contains(&self.config.node.id) {
+        // A node may hear that it was removed, and never get the roster or the last move that says so.
+        let is_removed = roster.removed.contains(&self.config.node.id);
+        if is_removed {
             roster = roster.finished().into();
         }
         let nodes = roster.members.iter().map(|(node, it)| {
@@ -36,7 +37,7 @@ impl Router {
                 .map(|it| self.partition_status(it, &layout))
                 .collect(),
             replicas: Some(self.replicas().into()).filter(|it| *it > 0),
-            moving: self.is_any_moving(),
+            moving: !is_removed && self.is_any_moving(),
             adding_up_to: layout.is_adding().then(|| layout.planned().into()),
         }
     }

@@ -8,8 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use engine::{
-    Batch, DraftChange, Event, ImportChange, InstanceEvent, KeptChange, Key, Millis, NumberSeries,
-    Partition, ProcessDraft, Record, Request, TaskEvent, UploadRoom,
+    Batch, DraftChange, Event, GrowthChange, ImportChange, InstanceEvent, KeptChange, Key, Millis,
+    NumberSeries, Partition, ProcessDraft, Record, Request, TaskEvent, UploadRoom,
 };
 use openraft::EntryPayload;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
@@ -99,6 +99,7 @@ pub(super) async fn written(records: Vec<Record>) -> Vec<String> {
     lines.extend(of_records(records, &mut firsts).await);
     lines.push(of_level_2(all, &mut firsts).await);
     lines.push(of_import(&mut firsts).await);
+    lines.push(of_growth(&mut firsts).await);
     let source = std::fs::read_to_string(path("raft-store/src/keys.rs")).unwrap();
     let tables = source.lines().filter(|it| it.starts_with("    pub(crate) const "));
     let number = |it: &&str| unhex(it.split_once("0x").unwrap().1.trim_end_matches(';'))[0];
@@ -165,6 +166,20 @@ async fn of_import(firsts: &mut Firsts) -> String {
         replica.apply(carrying(&Record::Import(change)), firsts).await;
     }
     format!("import {:016x}", replica.checksum())
+}
+
+/// Applies the records with which a cluster grows. The directory stays half copied.
+async fn of_growth(firsts: &mut Firsts) -> String {
+    let mut replica = Replica::new();
+    replica.apply(EntryPayload::Normal(Payload::raising(2)), firsts).await;
+    for change in [
+        GrowthChange::Document { name: "layout".into(), revision: 1, json: "{}".into() },
+        GrowthChange::Counts(vec![1, 2]),
+        GrowthChange::Directory { revision: 1, number: 0, count: 2, rows: vec![7] },
+    ] {
+        replica.apply(carrying(&Record::Growth(change)), firsts).await;
+    }
+    format!("growth {:016x}", replica.checksum())
 }
 
 /// Makes a step of each fact, and removes the instance if it ends.
