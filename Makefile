@@ -15,7 +15,7 @@ OPTIMISED := $(CARGO) build --locked --release
 help:
 	@echo "make run               build and start one node with its console; ARGS='--lang zh' passes flags"
 	@echo 'make test              run every test, and list what was skipped'
-	@echo 'make demo              three nodes, approvals, a killed leader; ends with "demo: ok"'
+	@echo 'make demo              approvals, a killed leader, three nodes become five; ends with "demo: ok"'
 	@echo 'make demo MODEL=FILE   the same, and drive the processes of FILE to their ends;'
 	@echo "                       MODEL_ARGS='-v amount=12' gives their first variables"
 	@echo 'make console           show each change of console/src at once, beside `make run`'
