@@ -443,9 +443,13 @@ mod tests {
         view.answers[1] = answer(2, Some(1), 3, 9);
         assert_eq!(view.behind(&target).unwrap(), "node 3 can't be reached");
         view.answers[0].1.as_mut().unwrap().nodes[2].reachable = true;
-        assert_eq!(view.behind(&target).unwrap(), "node 3 is behind in partition 0");
-        let third = ReplicaStatus { node_id: 3, applied_index: Some(9), ..Default::default() };
-        view.answers[0].1.as_mut().unwrap().partitions[0].replicas.push(third);
+        assert!(view.behind(&target).unwrap().starts_with("node 1"), "node 3 holds no replica");
+        for applied_index in [None, Some(8), Some(9)] {
+            let third = ReplicaStatus { node_id: 3, applied_index, ..Default::default() };
+            view.answers[0].1.as_mut().unwrap().partitions[0].replicas = vec![third];
+            let is_behind = view.behind(&target).unwrap() == "node 3 is behind in partition 0";
+            assert_eq!(is_behind, applied_index != Some(9));
+        }
         assert!(view.behind(&target).unwrap().starts_with("node 1 is not ready"));
         view.answers[0].1.as_mut().unwrap().nodes.iter_mut().for_each(|it| it.ready = true);
         assert!(view.behind(&target).is_some(), "every answer counts");
