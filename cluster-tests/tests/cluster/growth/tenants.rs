@@ -72,6 +72,24 @@ async fn until_refused(cluster: &Cluster, token: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_root_token_comes_though_a_node_dies_before_the_tenant_is_founded() {
+    let server = Server::new();
+    let cluster = Cluster::start_with(server.settings(3));
+    let root = client_as(&cluster, &[1], &server.root).await;
+    let create = root.call(v1::CreateTenantRequest { name: "red".into(), partitions: Some(3) });
+    let kill = async {
+        let has_begun =
+            || cluster.data(1).join("created").read_dir().is_ok_and(|it| it.count() > 0);
+        within(PATIENCE, "the tenant has a folder", async || has_begun().then_some(())).await;
+        cluster.kill(3);
+    };
+    let token = tokio::join!(create, kill).0.unwrap().root_token;
+    cluster.spawn(3);
+    cluster.wait_ready();
+    deploy(&client_of_all(&cluster, &token).await, &two_steps("steps")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_tenant_is_created_renewed_removed_and_restored_apart_from_all_others() {
     let server = Server::new();
     let cluster = Cluster::start_with(server.settings(3));

@@ -1,16 +1,22 @@
 //! `quorate.v1.TenantService`: creates and removes tenants. The nodes start and end them by themselves.
 
+use std::time::Duration;
+
 use access::secret;
 use cluster::config::is_tenant_name;
 use cluster::router::Router;
 use engine::{Millis, Partition};
 use proto::v1;
 use reads::convert;
+use tokio::time::timeout;
 
 use super::Methods;
 use crate::access::{Proof, root_token_of, settle};
 use crate::error::{Answered, ApiError};
 use crate::{Api, check};
+
+/// Well below the time after which a client tries again.
+const FOUNDING_WAIT: Duration = Duration::from_secs(1);
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(async |api: Api, it: v1::CreateTenantRequest| {
@@ -22,8 +28,9 @@ pub(super) fn methods(to: &mut Methods) {
             Partition::COUNT_MAX.into(),
         )?;
         router.create_tenant(&it.name, count as u16, secret::fingerprint(&root_token)).await?;
-        // The token must not be lost with an error. If the tenant is late, its first requests wait for it.
-        let _late = api.local()?.created()?.wake(&it.name).await;
+        // The token must not be lost with an error, or with a caller that gives up. If the tenant is late,
+        // its first requests wait for it.
+        let _late = timeout(FOUNDING_WAIT, api.local()?.created()?.wake(&it.name)).await;
         Ok(v1::TenantRoot { name: it.name, root_token })
     })
     .method(async |api: Api, it: v1::RenewTenantRequest| {
