@@ -47,9 +47,15 @@ async fn turn(is_person: bool, options: &Options) -> Done<Sample> {
     let (rights, groups) = (vec!["start".into()], vec!["*".into()]);
     root.call(v1::SetRoleRequest { name: "staff".into(), rights, groups, people: Vec::new() })
         .await?;
-    let mut people = Vec::new();
-    for user in users {
-        people.push(Person::sign_in(&servers.endpoints[0], root, user).await?);
+    let (endpoint, mut sessions, mut people) = (&servers.endpoints[0], Vec::new(), Vec::new());
+    for user in &users {
+        sessions.push(sign_in(endpoint, root, user).await?);
+    }
+    // Only now, because the server closes a connection that stays idle while the others sign in.
+    for (user, session) in users.into_iter().zip(sessions) {
+        let connection = TcpStream::connect(endpoint.trim_start_matches("http://")).await?;
+        connection.set_nodelay(true)?;
+        people.push(Person { user, session, connection: BufReader::new(connection) });
     }
     let idle = Arc::new(Mutex::new(people));
     let approve = |_| {
@@ -65,6 +71,17 @@ async fn turn(is_person: bool, options: &Options) -> Done<Sample> {
     Ok(approval::timed(&servers, for_time(options.window()), options.clients, approve).await?)
 }
 
+/// Gives somebody a password, and returns a session.
+async fn sign_in(endpoint: &str, root: &Client, user: &str) -> Done<String> {
+    let password = Uuid::new_v4().to_string();
+    let (person_id, known) = (user.to_owned(), Some((user.to_owned(), password.clone())));
+    root.call(v1::SetPasswordRequest { person_id, password, old_password: None }).await?;
+    let credentials = Credentials { password: known, ..Default::default() };
+    let options = quorate_client::Options { credentials, ..Default::default() };
+    let client = Client::connect(vec![endpoint.to_owned()], options).await?;
+    Ok(client.call(v1::SignInRequest {}).await?.secret)
+}
+
 /// Somebody who has signed in.
 struct Person {
     user: String,
@@ -73,19 +90,6 @@ struct Person {
 }
 
 impl Person {
-    async fn sign_in(endpoint: &str, root: &Client, user: String) -> Done<Self> {
-        let password = Uuid::new_v4().to_string();
-        let (person_id, known) = (user.clone(), Some((user.clone(), password.clone())));
-        root.call(v1::SetPasswordRequest { person_id, password, old_password: None }).await?;
-        let credentials = Credentials { password: known, ..Default::default() };
-        let options = quorate_client::Options { credentials, ..Default::default() };
-        let client = Client::connect(vec![endpoint.to_owned()], options).await?;
-        let session = client.call(v1::SignInRequest {}).await?.secret;
-        let connection = TcpStream::connect(endpoint.trim_start_matches("http://")).await?;
-        connection.set_nodelay(true)?;
-        Ok(Self { user, session, connection: BufReader::new(connection) })
-    }
-
     /// The same five calls as [`approval::approve`].
     async fn approve(&mut self) -> Done<()> {
         let start = approval::start_request();
