@@ -286,8 +286,11 @@ pub trait Peers: Send + Sync + 'static {
     /// Number of the partitions that the cluster was founded with. Messages have their homes in these.
     fn partitions(&self) -> u16;
     /// Number of all partitions, with those that are being added. On partition 0 it is never out of date.
-    fn planned_partitions(&self) -> u16 {
-        self.partitions()
+    ///
+    /// # Errors
+    /// If this node can't read its copy of partition 0.
+    fn planned_partitions(&self) -> Result<u16, StoreError> {
+        Ok(self.partitions())
     }
     /// Number of the partitions that may have had an instance when this was called.
     ///

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use actors::PartitionHandle;
-use actors::ports::{Committed, Log, Outside, Peers, Ports, ProposeError};
+use actors::ports::{Committed, Log, Outside, Peers, Ports, ProposeError, StoreError};
 use actors::request::{Answer, Ask, Failure, Install};
 use engine::{Command, Digest, Key, Partition, RECORD_BYTES_MAX, Record};
 use futures::future::BoxFuture;
@@ -151,8 +151,8 @@ impl Peers for Cluster {
         self.0.config.cluster.partitions
     }
 
-    fn planned_partitions(&self) -> u16 {
-        self.0.groups.refresh().planned()
+    fn planned_partitions(&self) -> Result<u16, StoreError> {
+        self.0.groups.refresh().map(|it| it.planned()).map_err(|it| StoreError(it.to_string()))
     }
 
     fn open_partitions(&self) -> BoxFuture<'_, Result<u16, Failure>> {

@@ -84,8 +84,9 @@ impl State {
         if pending.is_empty() {
             return Ok(true);
         }
-        self.install(&pending).await;
-        let others = usize::from(self.context.ports.peers.planned_partitions()).saturating_sub(1);
+        self.install(&pending, self.context.ports.peers.planned_partitions()?).await;
+        // Partitions may have been added meanwhile.
+        let others = usize::from(self.context.ports.peers.planned_partitions()?).saturating_sub(1);
         let everywhere =
             |shared: &Shared| self.installed.get(shared).map_or(0, BTreeSet::len) >= others;
         let mut definitions = Vec::new();
@@ -132,10 +133,8 @@ impl State {
     }
 
     /// Tries once to send each partition what it lacks.
-    async fn install(&mut self, pending: &BTreeSet<Shared>) {
-        let peers = self.context.ports.peers.clone();
-        let others =
-            (0..peers.planned_partitions()).map(Partition).filter(|p| *p != self.context.partition);
+    async fn install(&mut self, pending: &BTreeSet<Shared>, partitions: u16) {
+        let others = (0..partitions).map(Partition).filter(|p| *p != self.context.partition);
         let installed = &self.installed;
         let has = |partition: &Partition, shared: &Shared| {
             installed.get(shared).is_some_and(|partitions| partitions.contains(partition))

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
-use actors::ports::Peers;
+use actors::ports::{Peers, StoreError};
 use actors::request::{Answer, Ask, Failure, Install};
 use engine::Partition;
 use futures::future::BoxFuture;
@@ -74,8 +74,9 @@ impl Peers for Router {
         self.world.lock().partitions
     }
 
-    fn planned_partitions(&self) -> u16 {
-        self.node.upgrade().expect("only the actors of a node ask").refresh().planned()
+    fn planned_partitions(&self) -> Result<u16, StoreError> {
+        let layout = self.node.upgrade().expect("only the actors of a node ask").refresh();
+        layout.map(|it| it.planned()).map_err(|it| StoreError(it.to_string()))
     }
 
     fn open_partitions(&self) -> BoxFuture<'_, Result<u16, Failure>> {

@@ -149,6 +149,13 @@ pub(crate) fn number(field: &str, found: u64, default: u64, max: u64) -> Answere
     }
 }
 
+/// A number of partitions.
+pub(crate) fn partitions(field: &str, found: u32) -> Answered<u16> {
+    let max = engine::Partition::COUNT_MAX;
+    let wrong = || ApiError::invalid(format!("{field} is {found}; send 1 to {max}"));
+    u16::try_from(found).ok().filter(|it| (1..=max).contains(it)).ok_or_else(wrong)
+}
+
 /// A word of an enum.
 pub(crate) fn word<E: TryFrom<i32>>(field: &str, number: i32) -> Answered<E> {
     let unknown = |_| ApiError::invalid(format!("{field} is {number}; its type has no such value"));

@@ -88,11 +88,8 @@ async fn take_one(
 
 /// The number of partitions that take instances. Fails if this node holds only some of them.
 fn partitions(store: &Store, config: &Config) -> Result<u16, Coded> {
-    let stored = store
-        .reader(Partition(0))
-        .document(Layout::NAME, 0)
-        .map_err(|it| unreadable(config, it))?;
-    let Some(layout) = stored.and_then(|it| Layout::read(&it.1, config.cluster.generation)) else {
+    let stored = Layout::stored(&store.reader(Partition(0)), 0, config.cluster.generation);
+    let Some(layout) = stored.map_err(|it| unreadable(config, it))? else {
         return Ok(config.cluster.partitions);
     };
     let lacks =

@@ -17,7 +17,7 @@ use cluster::config::{CREATED, CreatedTenant};
 use cluster::peer::PeerService;
 use cluster::router::{CreatedTenants, Source, unavailable};
 use futures::FutureExt;
-use raft_store::FatalHook;
+use raft_store::{FatalHook, ReadError, Stop};
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -92,8 +92,12 @@ impl Created {
         loop {
             // Up to the first look after the node serves, a tenant is one that the cluster had without it.
             let is_old = !std::mem::replace(&mut has_served, serves());
-            if let Ok(Some(list)) = CreatedTenants::read(&host.server.groups.first.reader, revision)
-            {
+            let read = CreatedTenants::read(&host.server.groups.first.reader, revision);
+            // A removed tenant must not be served on. After other errors, a snapshot or the healing brings the list.
+            if let Err(ReadError::Damaged(why)) = &read {
+                (self.fatal)(Stop::Fault(format!("the list of tenants can't be read: {why}")));
+            }
+            if let Ok(Some(list)) = read {
                 revision = list.revision;
                 let has_changed =
                     |it: &Resident| list.by_name.get(&it.tenant.name) != Some(&it.tenant);

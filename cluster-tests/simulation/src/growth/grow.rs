@@ -32,7 +32,7 @@ impl Node {
     }
 
     async fn next_layout(&self) -> Result<(), Failure> {
-        let layout = self.refresh();
+        let layout = self.refresh().map_err(unavailable)?;
         // The server has no replicas to spread below this level.
         if self.store.reader(Partition(0)).level().map_err(unavailable)? < GrowthChange::LEVEL {
             return Ok(());
@@ -53,7 +53,7 @@ impl Node {
         }
         if next != *layout {
             self.ask(Partition(0), Ask::Growth(next.record())).await?;
-            self.refresh();
+            self.refresh().map_err(unavailable)?;
         }
         Ok(())
     }

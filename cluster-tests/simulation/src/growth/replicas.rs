@@ -24,7 +24,7 @@ impl Node {
     pub(super) async fn keep_replicas(self: Arc<Self>) {
         loop {
             sleep(PAUSE).await;
-            let layout = self.refresh();
+            let Ok(layout) = self.refresh() else { continue };
             self.open_replicas().await;
             for partition in (layout.partitions()..layout.planned()).map(Partition) {
                 self.found(partition, &layout).await;
@@ -42,7 +42,7 @@ impl Node {
 
     /// Opens the replicas that the layout names or the disk has. Those that may stand for election do.
     pub(crate) async fn open_replicas(self: &Arc<Self>) {
-        let (layout, store) = (self.refresh(), &self.store);
+        let (Ok(layout), store) = (self.refresh(), &self.store) else { return };
         // The store reports a failure by itself.
         let _reported = store.grow(layout.planned());
         for partition in (0..store.partitions()).map(Partition) {
@@ -100,7 +100,7 @@ impl Node {
     /// Waits for what the leaders of its groups have committed. In the other groups it gets a floor.
     async fn catch_up(&self) -> Option<()> {
         let mut partition = Partition(0);
-        while partition.0 < self.refresh().planned() {
+        while partition.0 < self.refresh().ok()?.planned() {
             let layout = self.layout();
             if partition.0 < layout.partitions() || layout.of(partition).names(self.id) {
                 let standing = self.standing(partition).await?;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use actors::request::Failure;
 use engine::Partition;
 use futures::future::join_all;
-use raft_store::{LogId, NodeId};
+use raft_store::{LogId, NodeId, ReadError};
 use tokio::time::{Instant, sleep};
 
 use super::GENERATION;
@@ -135,12 +135,12 @@ impl Node {
     }
 
     /// The same, after a look at what this node has applied.
-    pub(crate) fn refresh(&self) -> Arc<Layout> {
-        let stored = self.store.reader(Partition(0)).document(Layout::NAME, self.layout().revision);
-        if let Some(layout) = stored.ok().flatten().and_then(|it| Layout::read(&it.1, GENERATION)) {
+    pub(crate) fn refresh(&self) -> Result<Arc<Layout>, ReadError> {
+        let first = self.store.reader(Partition(0));
+        if let Some(layout) = Layout::stored(&first, self.layout().revision, GENERATION)? {
             self.hear_layout(layout.into());
         }
-        self.layout()
+        Ok(self.layout())
     }
 
     fn hear_layout(&self, told: Arc<Layout>) {
@@ -159,7 +159,7 @@ impl Node {
 
     pub(super) async fn layout_here(&self) -> Result<Arc<Layout>, Failure> {
         self.first().barrier.pass().await.map_err(|_| self.elsewhere(Partition(0)))?;
-        Ok(self.refresh())
+        self.refresh().map_err(|it| Failure::Unavailable { message: it.to_string() })
     }
 
     /// Asks the node that seems to lead, once.

@@ -98,7 +98,9 @@ fn message(number: u32) -> v1::PublishMessageRequest {
 async fn wrong_orders_change_nothing(client: &Client) {
     let order = |count| client.call(v1::AddPartitionsRequest { count, wait_ms: 0 });
     assert_eq!(code(order(4).await), "OPERATION_NOT_POSSIBLE");
-    assert_eq!(code(order(257).await), "INVALID_ARGUMENT");
+    for count in [0, 257, 65_541] {
+        assert_eq!(code(order(count).await), "INVALID_ARGUMENT", "{count}");
+    }
     for count in [None, Some(1), Some(4)] {
         let replicas = client.call(v1::SetReplicasRequest { count, wait_ms: 0 });
         assert_eq!(code(replicas.await), "INVALID_ARGUMENT", "{count:?}");

@@ -175,6 +175,7 @@ async fn only_the_root_of_the_server_manages_tenants(
     for (command, code) in [
         ("create red", "OPERATION_NOT_POSSIBLE"),
         ("create Green/..", "INVALID_ARGUMENT"),
+        ("create green --partitions 0", "INVALID_ARGUMENT"),
         ("create green --partitions 257", "INVALID_ARGUMENT"),
         ("renew green", "OPERATION_NOT_POSSIBLE"),
     ] {

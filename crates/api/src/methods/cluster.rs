@@ -38,8 +38,8 @@ pub(super) fn methods(to: &mut Methods) {
         api.status().await
     })
     .method(async |api: Api, it: v1::AddPartitionsRequest| {
-        let count = check::number("count", it.count.into(), 1, Partition::COUNT_MAX.into())?;
-        api.local()?.router.add_partitions(count as u16, wait(it.wait_ms)?).await?;
+        let count = check::partitions("count", it.count)?;
+        api.local()?.router.add_partitions(count, wait(it.wait_ms)?).await?;
         api.status().await
     })
     .method(async |api: Api, it: v1::AddNodeRequest| {

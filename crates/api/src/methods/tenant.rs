@@ -5,7 +5,7 @@ use std::time::Duration;
 use access::secret;
 use cluster::config::is_tenant_name;
 use cluster::router::Router;
-use engine::{Millis, Partition};
+use engine::Millis;
 use proto::v1;
 use reads::convert;
 use tokio::time::timeout;
@@ -21,13 +21,8 @@ const FOUNDING_WAIT: Duration = Duration::from_secs(1);
 pub(super) fn methods(to: &mut Methods) {
     to.method(async |api: Api, it: v1::CreateTenantRequest| {
         let (router, root_token) = (server(&api, &it.name)?, root_token_of(&it.name));
-        let count = check::number(
-            "partitions",
-            it.partitions.unwrap_or(1).into(),
-            1,
-            Partition::COUNT_MAX.into(),
-        )?;
-        router.create_tenant(&it.name, count as u16, secret::fingerprint(&root_token)).await?;
+        let count = check::partitions("partitions", it.partitions.unwrap_or(1))?;
+        router.create_tenant(&it.name, count, secret::fingerprint(&root_token)).await?;
         // The token must not be lost with an error, or with a caller that gives up. If the tenant is late,
         // its first requests wait for it.
         let _late = timeout(FOUNDING_WAIT, api.local()?.created()?.wake(&it.name)).await;

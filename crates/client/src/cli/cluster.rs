@@ -301,7 +301,15 @@ pub(super) fn placement_text(status: &Value) -> String {
         partition["nodes"] =
             Vec::from_iter(replicas.map(|it| it["node_id"].to_string())).join(" ").into();
     }
-    table(&partitions.into(), "partition, leader, nodes") + under_way(status)
+    let nodes = status["nodes"].as_array().map_or(0, Vec::len) as u64;
+    let too_few = status["replicas"].as_u64().filter(|it| *it > nodes).map(|wanted| {
+        format!(
+            "\n\nA partition has only {nodes} of its {wanted} replicas until more nodes are added."
+        )
+    });
+    table(&partitions.into(), "partition, leader, nodes")
+        + &too_few.unwrap_or_default()
+        + under_way(status)
 }
 
 fn under_way(status: &Value) -> &'static str {
@@ -473,5 +481,12 @@ mod tests {
         let text = status_text(&view.document());
         assert!(text.contains("unreachable since 1970-01-01T00:00:01Z, clock 86400 s behind"));
         assert!(text.contains("1:9 3:4(learner)"), "{text}");
+    }
+
+    #[test]
+    fn the_placement_says_when_there_are_fewer_nodes_than_replicas() {
+        let text = |replicas| placement_text(&json!({"nodes": [{}, {}, {}], "replicas": replicas}));
+        assert!(text(5).contains("only 3 of its 5 replicas"), "{}", text(5));
+        assert!(!text(3).contains("only"), "{}", text(3));
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::Partition;
-use raft_store::NodeId;
+use raft_store::{NodeId, ReadError, StateReader};
 use serde::{Deserialize, Serialize};
 
 /// Some nodes. None at all stands for all members, whoever they are at the time.
@@ -86,7 +86,7 @@ impl Seats {
 
 impl Layout {
     /// The name of its document.
-    pub const NAME: &str = "layout";
+    const NAME: &str = "layout";
 
     /// The layout of a tenant that has no document.
     pub fn founded(partitions: u16, generation: u64) -> Self {
@@ -94,11 +94,22 @@ impl Layout {
         Self { generation, counts: vec![partitions], told: 1, seats, ..Self::default() }
     }
 
+    /// The layout in a replica of partition 0. None unless it is newer than the revision `known`.
+    pub fn stored(
+        first: &StateReader,
+        known: u64,
+        generation: u64,
+    ) -> Result<Option<Self>, ReadError> {
+        first.document(Self::NAME, known)?.map(|it| Self::read(&it.1, generation)).transpose()
+    }
+
     /// Reads a document. A restore has put all open partitions on all nodes, and the others nowhere.
-    pub fn read(json: &str, generation: u64) -> Option<Self> {
-        let stored: Self = serde_json::from_str(json).ok()?;
-        let seats = vec![Seats::default(); (*stored.counts.last()?).into()];
-        Some(match stored.generation == generation {
+    pub(super) fn read(json: &str, generation: u64) -> Result<Self, ReadError> {
+        let wrong = |why: String| ReadError::Damaged(format!("the layout is not valid: {why}"));
+        let stored: Self = serde_json::from_str(json).map_err(|it| wrong(it.to_string()))?;
+        let open = stored.counts.last().ok_or_else(|| wrong("it has no partitions".into()))?;
+        let seats = vec![Seats::default(); (*open).into()];
+        Ok(match stored.generation == generation {
             true => stored,
             false => Self { generation, seats, zones: BTreeMap::new(), ..stored },
         })

@@ -293,4 +293,12 @@ mod tests {
         assert_eq!(Layout::read(&json, 1).unwrap().planned(), 8);
         assert_eq!(Layout::read(&json, 2).unwrap().seats, Layout::founded(4, 2).seats);
     }
+
+    #[test]
+    fn a_document_that_is_no_layout_is_an_error() {
+        for json in ["", "{}", r#"{"counts":[4],"seats":7}"#] {
+            let error = Layout::read(json, 1).unwrap_err().to_string();
+            assert!(error.contains("the layout is not valid"), "{json}: {error}");
+        }
+    }
 }

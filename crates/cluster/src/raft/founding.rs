@@ -205,7 +205,7 @@ impl Founding {
     async fn catch_up(&self, repeated: bool) -> Result<(), String> {
         let (mut partition, store) = (Partition(0), self.groups.store());
         // Partition 0 comes first, and brings the layout.
-        while partition.0 < self.groups.refresh().planned() {
+        while partition.0 < self.groups.refresh().map_err(|it| it.to_string())?.planned() {
             let layout = self.groups.layout();
             let no_leader = || {
                 // A node that has just started has not heard from its leader yet.

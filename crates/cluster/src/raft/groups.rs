@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
 
 use engine::Partition;
-use raft_store::{Level, NodeId, Raft, RaftOptions, Store};
+use raft_store::{Harm, Level, NodeId, Raft, RaftOptions, ReadError, Store};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -104,7 +104,16 @@ impl Groups {
         let slots = (0..Partition::COUNT_MAX).map(|_| Slot::default()).collect();
         let groups = Self { first: opener.open(Partition(0)).await?, opener, slots, layout };
         groups.put(Partition(0), Some(groups.first.clone()));
-        groups.refresh();
+        // A halted state serves nothing, but its node must come up to be healed.
+        if let Err(error) = groups.refresh()
+            && groups.first.harm() != Harm::Halted
+        {
+            groups.first.close().await;
+            return Err(Coded::data(
+                "GROUP_UNREADABLE",
+                format!("partition 0 can't be opened: {error}"),
+            ));
+        }
         for partition in groups.unopened() {
             groups.open_replica(partition).await?;
         }
@@ -152,13 +161,14 @@ impl Groups {
     }
 
     /// The same, after a look at what this node has applied.
-    pub fn refresh(&self) -> Arc<Layout> {
-        let stored = self.first.reader.document(Layout::NAME, self.layout().revision);
+    pub fn refresh(&self) -> Result<Arc<Layout>, ReadError> {
         let generation = self.opener.config.cluster.generation;
-        if let Some(layout) = stored.ok().flatten().and_then(|it| Layout::read(&it.1, generation)) {
+        if let Some(layout) =
+            Layout::stored(&self.first.reader, self.layout().revision, generation)?
+        {
             self.hear(&layout.into());
         }
-        self.layout()
+        Ok(self.layout())
     }
 
     /// Takes a committed layout, if it is newer.

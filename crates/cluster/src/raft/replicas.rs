@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use engine::Partition;
 use futures::future::{BoxFuture, join_all};
-use raft_store::{FatalHook, Harm, LogId, Peer, Stop};
+use raft_store::{FatalHook, Harm, LogId, Peer, ReadError, Stop};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -70,10 +70,13 @@ impl Replicas {
 
     async fn look(&mut self) -> Result<(), String> {
         let node = self.node.clone();
-        let (groups, layout) = (&node.groups, node.groups.refresh());
-        if layout.revision == 0 || groups.first.harm() == Harm::Halted {
-            return Ok(());
-        }
+        let groups = &node.groups;
+        let layout = match groups.refresh() {
+            Ok(layout) if layout.revision > 0 => layout,
+            Err(ReadError::Damaged(why)) => return Err(why),
+            // A snapshot or the healing brings the layout back.
+            Ok(_) | Err(ReadError::Installing | ReadError::Corrupt(_)) => return Ok(()),
+        };
         for partition in groups.unopened() {
             match groups.open_replica(partition).await {
                 Ok(group) => self.attend(group),

@@ -174,10 +174,11 @@ async fn settle(
     }
 }
 
-/// False if partitions were added that have no index here.
+/// False if partitions were added that have no index here, or if that can't be told.
 fn has_all(tenants: &[Source], indexes: &[Vec<u64>]) -> bool {
-    let count = |it: &Source| usize::from(it.router.groups.refresh().partitions());
-    tenants.iter().map(count).eq(indexes.iter().map(Vec::len))
+    let count =
+        |it: &Source| it.router.groups.refresh().ok().map(|it| usize::from(it.partitions()));
+    tenants.iter().map(count).eq(indexes.iter().map(|it| Some(it.len())))
 }
 
 /// Asks what each partition of each tenant has committed, and waits until the replicas here have applied that.

@@ -24,6 +24,8 @@ use crate::raft::GroupStanding;
 const PAUSE: Duration = Duration::from_millis(100);
 /// Pause after a step that has failed.
 const FAILURE_PAUSE: Duration = Duration::from_millis(500);
+/// Steps fail for a moment in the ordinary course, as while a new tenant rises to its level.
+const WARN_AFTER: Duration = Duration::from_secs(3);
 
 fn not_possible(why: String) -> Failure {
     refused("OPERATION_NOT_POSSIBLE", why)
@@ -187,24 +189,26 @@ impl Router {
 
     /// Takes the next steps of the layout while this node leads partition 0. It never ends.
     pub async fn lay_out(self: Arc<Self>) {
-        let mut said = String::new();
+        let (mut said, mut well_at) = (String::new(), Instant::now());
         loop {
             sleep(PAUSE).await;
             if self.groups.first.actors().is_some()
                 && let Err(failure) = Box::pin(self.next_layout()).await
             {
                 let why = actors::text_of(&failure);
-                if why != said && !came_late(&failure) {
+                if why != said && well_at.elapsed() > WARN_AFTER && !came_late(&failure) {
                     tracing::warn!(event = "layout_waits", why);
                     said = why;
                 }
                 sleep(FAILURE_PAUSE).await;
+            } else {
+                well_at = Instant::now();
             }
         }
     }
 
     async fn next_layout(&self) -> Result<(), Failure> {
-        let layout = self.groups.refresh();
+        let layout = self.groups.refresh().map_err(unreadable)?;
         let arrived = self.arrived(&layout).await;
         let mut next = self.planned(&layout, &arrived);
         if next != *layout {
@@ -232,7 +236,7 @@ impl Router {
         }
         if next != *layout {
             self.ask_here(Partition(0), Ask::Growth(next.record())).await?;
-            log_moves(&layout, &self.groups.refresh());
+            log_moves(&layout, &*self.groups.refresh().map_err(unreadable)?);
         }
         Ok(())
     }

@@ -127,9 +127,7 @@ impl Router {
     async fn layout_here(&self) -> Result<Arc<Layout>, Failure> {
         let first = &self.groups.first;
         first.barrier.pass().await.map_err(|_| Failure::NotLeader { leader: first.leader() })?;
-        // A state that can't be read would only look as if it had no newer one.
-        first.reader.level().map_err(unavailable)?;
-        Ok(self.groups.refresh())
+        self.groups.refresh().map_err(unavailable)
     }
 
     /// The entry of a partition at a committed index. The error is `Invalid` if no log has it any more.

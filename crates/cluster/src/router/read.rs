@@ -288,7 +288,9 @@ impl Router {
             }
         })?;
         let wanted = at_least(&read.freshness, group.partition);
-        if read.freshness.partitions.is_some_and(|it| it < self.groups.refresh().partitions()) {
+        if let Some(known) = read.freshness.partitions
+            && known < self.groups.refresh().map_err(unavailable)?.partitions()
+        {
             return Err(Failure::Invalid { message: PARTITIONS_ADDED.into() });
         }
         if wanted > reached.index {

@@ -26,7 +26,8 @@ impl Router {
         let nodes = roster.members.iter().map(|(node, it)| {
             self.node_status(*node, addresses.remove(node).unwrap_or_default(), it.part)
         });
-        let layout = self.groups.refresh();
+        // An operator needs the status of a damaged node too.
+        let layout = self.groups.refresh().unwrap_or_else(|_| self.groups.layout());
         v1::GetStatusReply {
             node_id: self.config.node.id,
             version: env!("CARGO_PKG_VERSION").into(),
