@@ -2,7 +2,7 @@
 //! 8601 and lose the suffix `_ms`, `…_json` fields are plain JSON and lose that suffix, and enums
 //! are words in lower case.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::LazyLock;
 
 use prost::{Message, Name};
@@ -132,25 +132,55 @@ impl Serialize for Json<'_> {
     }
 }
 
+/// How the messages of one type are written.
+struct Shape {
+    is_sparse: bool,
+    /// The fields that belong to no choice.
+    members: Vec<Member>,
+    choices: Vec<OneofDescriptor>,
+}
+
+struct Member {
+    field: FieldDescriptor,
+    name: String,
+    form: JsonForm,
+    is_flat: bool,
+    /// True if its default is written when it is not set.
+    has_default: bool,
+}
+
+/// By the full names of the messages. To work this out took longer than to write a reply.
+static SHAPES: LazyLock<HashMap<String, Shape>> = LazyLock::new(|| {
+    let shape = |of: MessageDescriptor| {
+        let is_sparse = is_sparse(&of);
+        let members = of.fields().filter(|it| choice(it).is_none()).map(|field| Member {
+            name: name(&field).to_owned(),
+            form: form(&field),
+            is_flat: is_flat(&field),
+            has_default: !(field.supports_presence() || is_sparse && field.is_list()),
+            field,
+        });
+        let choices = of.oneofs().filter(|it| !it.is_synthetic()).collect();
+        (of.full_name().to_owned(), Shape { is_sparse, members: members.collect(), choices })
+    };
+    POOL.all_messages().map(shape).collect()
+});
+
 fn members<M: SerializeMap>(message: &DynamicMessage, map: &mut M) -> Result<(), M::Error> {
-    let of = message.descriptor();
-    let is_sparse = is_sparse(&of);
-    for field in of.fields() {
-        let is_set = message.has_field(&field);
-        if choice(&field).is_some() {
-            continue;
-        }
-        if is_flat(&field) {
-            if let Value::Message(inner) = message.get_field(&field).as_ref() {
+    let shape = SHAPES.get(message.descriptor().full_name());
+    let shape = shape.ok_or_else(|| M::Error::custom("the API has no such message"))?;
+    for member @ Member { field, name, .. } in &shape.members {
+        if member.is_flat {
+            if let Value::Message(inner) = message.get_field(field).as_ref() {
                 members(inner, map)?;
             }
-        } else if is_set || !(field.supports_presence() || is_sparse && field.is_list()) {
-            map.serialize_entry(name(&field), &Item(&message.get_field(&field), &field))?;
-        } else if !is_sparse {
-            map.serialize_entry(name(&field), &())?;
+        } else if member.has_default || message.has_field(field) {
+            map.serialize_entry(name, &Item(&message.get_field(field), member))?;
+        } else if !shape.is_sparse {
+            map.serialize_entry(name, &())?;
         }
     }
-    for oneof in of.oneofs().filter(|it| !it.is_synthetic()) {
+    for oneof in &shape.choices {
         match oneof.fields().find(|field| message.has_field(field)) {
             Some(field) => {
                 let value = message.get_field(&field);
@@ -176,11 +206,11 @@ impl Serialize for Chosen<'_> {
     }
 }
 
-struct Item<'a>(&'a Value, &'a FieldDescriptor);
+struct Item<'a>(&'a Value, &'a Member);
 
 impl Serialize for Item<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match (self.0, form(self.1)) {
+        match (self.0, self.1.form) {
             (Value::List(items), _) => {
                 serializer.collect_seq(items.iter().map(|item| Item(item, self.1)))
             }
@@ -196,12 +226,14 @@ impl Serialize for Item<'_> {
                 serializer.serialize_map(Some(0))?.end()
             }
             (Value::String(text), JsonForm::Inline) => {
-                let json = RawValue::from_string(text.clone()).map_err(S::Error::custom)?;
+                let json: &RawValue = serde_json::from_str(text).map_err(S::Error::custom)?;
                 json.serialize(serializer)
             }
             (Value::String(text), _) => serializer.serialize_str(text),
             (Value::EnumNumber(number), _) => {
-                let Kind::Enum(of) = self.1.kind() else { return serializer.serialize_unit() };
+                let Kind::Enum(of) = self.1.field.kind() else {
+                    return serializer.serialize_unit();
+                };
                 of.get_value(*number).and_then(|value| word(&value)).serialize(serializer)
             }
             (Value::Bool(flag), _) => serializer.serialize_bool(*flag),

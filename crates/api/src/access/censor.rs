@@ -46,51 +46,83 @@ pub(super) async fn answer(call: &Call, answered: Answered<Vec<u8>>) -> Answered
         Ok(bytes) => {
             let mut reply =
                 DynamicMessage::decode(call.rule.method.output(), &*bytes).map_err(broken)?;
-            // Only a start can be answered with the instance of somebody else.
-            if whole(call, &mut reply).await? { Ok(reply.encode_to_vec()) } else { Err(taken()) }
+            match whole(call, &mut reply).await? {
+                Left::All => Ok(bytes),
+                Left::Part => Ok(reply.encode_to_vec()),
+                // Only a start can be answered with the instance of somebody else.
+                Left::Nothing => Err(taken()),
+            }
         }
         Err(error) => {
             let mut detail = proto::json::dynamic(error.refusal());
             Err(ApiError(Box::new(match whole(call, &mut detail).await? {
-                true => detail.transcode_to().map_err(broken)?,
-                false if error.0.code == "IDEMPOTENCY_CONFLICT" => return Err(taken()),
-                false => v1::ErrorDetail { standing: None, instance_key: None, ..*error.0 },
+                Left::All => return Err(error),
+                Left::Part => detail.transcode_to().map_err(broken)?,
+                Left::Nothing if error.0.code == "IDEMPOTENCY_CONFLICT" => return Err(taken()),
+                Left::Nothing => v1::ErrorDetail { standing: None, instance_key: None, ..*error.0 },
             })))
         }
     }
 }
 
-/// Censors a message. False if the caller may see nothing of it.
-async fn whole(call: &Call, message: &mut DynamicMessage) -> Answered<bool> {
+/// What the censor has left of a message.
+enum Left {
+    /// It has not touched it.
+    All,
+    Part,
+    Nothing,
+}
+
+/// What a message is about.
+#[derive(Default)]
+struct Topics {
+    instances: BTreeSet<Key>,
+    has_service_call: bool,
+}
+
+async fn whole(call: &Call, message: &mut DynamicMessage) -> Answered<Left> {
     let sights = || call.sights.lock().unwrap_or_else(PoisonError::into_inner).clone();
-    let (of_call, mut keys) = (sights(), BTreeSet::new());
-    collect(message, &mut keys);
-    let mut all = of_lines(call, &keys).await?;
-    keys.retain(|key| !all.contains_key(&key.instance()));
+    let (of_call, mut topics) = (sights(), Topics::default());
+    collect(message, &mut topics);
+    let mut keys = BTreeSet::from_iter(topics.instances.iter().map(|it| it.instance()));
+    keys.retain(|key| !of_call.contains_key(key));
+    let mut all = of_reader(call, &keys).await?;
+    keys.retain(|key| !all.contains_key(key));
     let found = try_join_all(keys.iter().map(|key| call.sight(*key))).await?;
     // A call that sees all keeps no sights of its own.
     all.extend(sights());
-    all.extend(keys.into_iter().map(Key::instance).zip(found));
+    all.extend(keys.into_iter().zip(found));
+    let is_open = |it: &Option<Arc<Sight>>| {
+        it.as_deref().is_some_and(|it| call.sees(it) && call.limit(it).is_none())
+    };
+    if !topics.has_service_call
+        && all.values().all(is_open)
+        && topics.instances.iter().all(|it| all.contains_key(it))
+    {
+        return Ok(Left::All);
+    }
     let around = of_call.values().flatten().next().filter(|_| of_call.len() == 1);
-    Ok(censor(call, &all, around.map(|it| &**it), message))
+    let stays = censor(call, &all, around.map(|it| &**it), message);
+    Ok(if stays { Left::Part } else { Left::Nothing })
 }
 
-/// The sights for the lines of a person's own list, with one read for each partition. Those that are
-/// missing are read one by one.
-async fn of_lines(call: &Call, keys: &BTreeSet<Key>) -> Answered<Sights> {
-    let is_own_list = matches!(call.rule.method.name(), "ListDone" | "ListInitiated");
-    let Some(person) = call.own_person().filter(|_| is_own_list) else { return Ok(Sights::new()) };
+/// What a person who acts for themselves may read of these instances, with one read for each partition.
+/// Those that are missing are read one by one.
+async fn of_reader(call: &Call, keys: &BTreeSet<Key>) -> Answered<Sights> {
+    let Some(person) = call.own_person() else { return Ok(Sights::new()) };
     let mut of_partitions: BTreeMap<_, Vec<Key>> = BTreeMap::new();
     for key in keys {
-        of_partitions.entry(key.partition()).or_default().push(key.instance());
+        of_partitions.entry(key.partition()).or_default().push(*key);
     }
     let (api, mut reads) = (call.api(), Vec::new());
     for (partition, instances) in of_partitions {
         reads.push(api.find(ListSights { partition, instances, person: person.clone() }));
     }
     let found = match try_join_all(reads).await {
-        // A leader of release 0.1.0 does not know the query.
-        Err(error) if error.refusal().code == "LEVEL_TOO_LOW" => Vec::new(),
+        // A leader of release 0.1.0 does not know the query, and a refusal may name a partition that is not there.
+        Err(error) if matches!(&*error.refusal().code, "LEVEL_TOO_LOW" | "INSTANCE_NOT_FOUND") => {
+            Vec::new()
+        }
         found => found?,
     };
     Ok(found.into_iter().flatten().map(|(key, sight)| (key, Some(Arc::new(sight)))).collect())
@@ -128,9 +160,10 @@ fn instance_of(message: &DynamicMessage) -> Option<Key> {
         .map(|it| Key(it.cast_unsigned()))
 }
 
-fn collect(message: &DynamicMessage, keys: &mut BTreeSet<Key>) {
-    keys.extend(instance_of(message));
-    inner(message).for_each(|it| collect(it, keys));
+fn collect(message: &DynamicMessage, topics: &mut Topics) {
+    topics.instances.extend(instance_of(message));
+    topics.has_service_call |= is_service_call(message);
+    inner(message).for_each(|it| collect(it, topics));
 }
 
 fn censor(

@@ -67,12 +67,13 @@ impl Sight {
         sight
     }
 
-    /// What a person may read, if the state alone tells: they have started it or decided in it, and no
-    /// form hides anything. It allows no writes.
+    /// What a person may read, if the state alone tells: they have started it, have decided in it or
+    /// have open work there, and no form hides anything. It allows no writes.
     #[must_use]
-    pub fn of_reader(instance: &Instance, open_to_all: Shown, user: &str) -> Option<Self> {
-        let takes_part = instance.initiator() == Some(user)
-            || instance.decisions().iter().any(|it| it.operator == user);
+    pub fn of_reader(instance: &Instance, open_to_all: Shown, person: &Operator) -> Option<Self> {
+        let takes_part = instance.initiator() == Some(&person.user)
+            || instance.decisions().iter().any(|it| it.operator == person.user)
+            || offered(instance, person).next().is_some();
         (takes_part && open_to_all == Shown::ALL).then(|| Self {
             definition: instance.definition().key.to_string(),
             takes_part,
@@ -94,17 +95,12 @@ impl Sight {
         let (mut sight, [shown, writes]) = (Self::of(model, instance), open_to_all);
         sight.initiator_variable.clone_from(&model.definition().initiator_variable);
         sight.initiator = instance.initiator().map(str::to_owned);
-        let tasks = instance.activities().keys().filter_map(|id| instance.task(*id));
-        let open = tasks.flat_map(|it| &it.items).filter(|(_, it)| it.is_open());
-        let offered = open
-            .filter(|(_, it)| it.data.is_open_to_all() || names(&it.data, person))
-            .map(|it| it.0);
         let own: Vec<_> = work
             .held
             .iter()
             .filter(|it| it.0 == person.user)
             .map(|it| &it.1)
-            .chain(offered)
+            .chain(offered(instance, person))
             .collect();
         sight.administers =
             model.definition().policies.admins.iter().any(|it| person.groups.contains(it));
@@ -170,6 +166,13 @@ impl Sight {
         };
         tried.iter().find(|&(name, value)| is_hidden(name, value)).map(|(name, _)| &**name)
     }
+}
+
+/// The open work items that a person may take.
+fn offered<'a>(instance: &'a Instance, person: &'a Operator) -> impl Iterator<Item = &'a LocalId> {
+    let tasks = instance.activities().keys().filter_map(|id| instance.task(*id));
+    let open = tasks.flat_map(|it| &it.items).filter(|(_, it)| it.is_open());
+    open.filter(|(_, it)| it.data.is_open_to_all() || names(&it.data, person)).map(|it| it.0)
 }
 
 /// Checks the variables of a start that a person makes in their own name.

@@ -16,6 +16,9 @@ use crate::trace::trace;
 
 queries!(GetSight, ListSights);
 
+/// So many sights take less time than a thread would.
+const SHORT_MAX: usize = 4;
+
 /// What a person has to do with an instance. None if there is no such instance.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct GetSight {
@@ -60,7 +63,7 @@ impl Query for ListSights {
     }
 
     fn is_long(&self) -> bool {
-        true
+        self.instances.len() > SHORT_MAX
     }
 
     fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
@@ -149,14 +152,13 @@ impl Reading<'_> {
         Ok(Sight::of_person(&model, instance, &work, open_to_all, person))
     }
 
-    /// The same for a person who only reads. That needs no history for most of their own requests.
+    /// The same for a person who only reads. That needs no history for most of their own requests and work.
     pub(super) fn sight_of_reader(
         &self,
         instance: &Arc<Instance>,
         person: &Operator,
     ) -> Answered<Sight> {
-        let plain =
-            Sight::of_reader(instance, self.open_to_all(instance, Shown::by)?, &person.user);
+        let plain = Sight::of_reader(instance, self.open_to_all(instance, Shown::by)?, person);
         plain.map_or_else(|| self.sight_of(instance, person), Ok)
     }
 
