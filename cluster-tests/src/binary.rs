@@ -17,16 +17,25 @@ pub fn server_binary() -> &'static Path {
     BINARY.get_or_init(find)
 }
 
+/// The server with the planted bugs. It is always the one of this build.
+pub(crate) fn planted_binary() -> PathBuf {
+    profile_folder().join("quorate-planted")
+}
+
+fn profile_folder() -> PathBuf {
+    let test = std::env::current_exe().expect("a running test knows its file");
+    let deps = test.parent().expect("a file stands in a folder");
+    if deps.ends_with("deps") { deps.parent().unwrap_or(deps) } else { deps }.to_owned()
+}
+
 fn find() -> PathBuf {
     if let Some(path) = std::env::var_os(OVERRIDE) {
         return PathBuf::from(path);
     }
-    let test = std::env::current_exe().expect("a running test knows its file");
-    let deps = test.parent().expect("a file stands in a folder");
-    let profile = if deps.ends_with("deps") { deps.parent().unwrap_or(deps) } else { deps };
+    let profile = profile_folder();
     let binary = profile.join("quorate");
     if !binary.exists() {
-        build(profile);
+        build(&profile);
     }
     assert!(
         binary.exists(),

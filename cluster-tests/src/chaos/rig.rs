@@ -19,7 +19,7 @@ use super::network::{self, Namespace};
 use super::proxy::Proxies;
 use super::round::{DEFINITION, Plan};
 use super::site;
-use crate::binary::server_binary;
+use crate::binary::{planted_binary, server_binary};
 use crate::checker::{Violation, violation};
 use crate::third_party::ThirdParty;
 use crate::workload::Shop;
@@ -197,7 +197,7 @@ impl Rig {
 
     fn program(&self) -> PathBuf {
         match self.plan.bug {
-            Some(_) => server_binary().with_file_name("quorate-planted"),
+            Some(_) => planted_binary(),
             None => server_binary().to_owned(),
         }
     }

@@ -1,10 +1,10 @@
 //! Checks that take longer than `verify` may: an upgrade from the last release, the tests whose names
-//! begin with `long_`, the random tests with new seeds, and the fuzzers of `tools/fuzz/`.
+//! begin with `long_` on the program as it is shipped, the random tests with new seeds, and the fuzzers of `tools/fuzz/`.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use crate::verify::{cargo, test};
+use crate::verify::{self, cargo, test};
 
 /// The fuzzers, by name.
 const TARGETS: [&str; 4] = ["bpmn_import", "dmn_import", "feel", "uel"];
@@ -22,11 +22,12 @@ const SEQUENCES: &str = "100000";
 /// # Errors
 /// The first run that failed. A fuzzer leaves the input that caused it in `tools/fuzz/artifacts`.
 pub(crate) fn run(root: &Path) -> Result<(), String> {
-    // The gate compiles only the features of the whole workspace, and `make build` has fewer.
-    cargo(root, &["check", "--locked", "--package", "node", "--bin", "quorate"], &[])?;
     crate::release::upgrade(root, None)?;
+    verify::run(root, "make", &["build"], &[])?;
+    let shipped = crate::release::target_folder(root)?.join("release/quorate");
     let search = [("QUORATE_RANDOM_CASES", RANDOM_CASES)];
-    test(root, &["--tests", "--", "--ignored", "long_"], &search)?;
+    let long = [search[0], ("QUORATE_BIN", &shipped.to_string_lossy())];
+    test(root, &["--tests", "--", "--ignored", "long_"], &long)?;
     // All tests, so that no list of the random ones has to be kept.
     let others = MODELS.iter().flat_map(|model| ["--skip", model]);
     test(root, &Vec::from_iter(["--tests", "--"].into_iter().chain(others)), &search)?;

@@ -42,7 +42,7 @@ pub(crate) fn upgrade(root: &Path, old: Option<&Path>) -> Result<(), String> {
 fn released(root: &Path) -> Result<PathBuf, String> {
     let text = fs::read_to_string(root.join(RELEASED)).map_err(|it| format!("{RELEASED}: {it}"))?;
     let commit = last_commit(&text).ok_or(format!("{RELEASED} names no commit"))?;
-    let target = PathBuf::from(metadata(root)?.target_directory);
+    let target = target_folder(root)?;
     let program = target.join(format!("quorate-{commit}"));
     if !program.exists() {
         let tree = target.join("released");
@@ -81,6 +81,10 @@ fn build(root: &Path, tree: &Path, target: &Path) -> Result<(), String> {
         &arguments,
         &[("CARGO_TARGET_DIR", &target.to_string_lossy()), (COMPILER, &compiler)],
     )
+}
+
+pub(crate) fn target_folder(root: &Path) -> Result<PathBuf, String> {
+    Ok(metadata(root)?.target_directory.into_std_path_buf())
 }
 
 fn metadata(tree: &Path) -> Result<Metadata, String> {

@@ -45,7 +45,8 @@ pub(crate) fn test(
     cargo(root, &[&["test", "--locked", "--workspace"], selection].concat(), environment)
 }
 
-fn run(
+/// The same as [`cargo`] for any program.
+pub(crate) fn run(
     root: &Path,
     program: &str,
     arguments: &[&str],
