@@ -149,26 +149,33 @@ struct Member {
     has_default: bool,
 }
 
-/// By the full names of the messages. To work this out took longer than to write a reply.
-static SHAPES: LazyLock<HashMap<String, Shape>> = LazyLock::new(|| {
-    let shape = |of: MessageDescriptor| {
-        let is_sparse = is_sparse(&of);
-        let members = of.fields().filter(|it| choice(it).is_none()).map(|field| Member {
+impl Shape {
+    fn of(message: &MessageDescriptor) -> Self {
+        let is_sparse = is_sparse(message);
+        let members = message.fields().filter(|it| choice(it).is_none()).map(|field| Member {
             name: name(&field).to_owned(),
             form: form(&field),
             is_flat: is_flat(&field),
             has_default: !(field.supports_presence() || is_sparse && field.is_list()),
             field,
         });
-        let choices = of.oneofs().filter(|it| !it.is_synthetic()).collect();
-        (of.full_name().to_owned(), Shape { is_sparse, members: members.collect(), choices })
-    };
-    POOL.all_messages().map(shape).collect()
+        let choices = message.oneofs().filter(|it| !it.is_synthetic()).collect();
+        Self { is_sparse, members: members.collect(), choices }
+    }
+}
+
+/// Those of the API, by their full names. To work them out takes longer than to write a reply.
+static SHAPES: LazyLock<HashMap<String, Shape>> = LazyLock::new(|| {
+    POOL.all_messages().map(|it| (it.full_name().to_owned(), Shape::of(&it))).collect()
 });
 
 fn members<M: SerializeMap>(message: &DynamicMessage, map: &mut M) -> Result<(), M::Error> {
-    let shape = SHAPES.get(message.descriptor().full_name());
-    let shape = shape.ok_or_else(|| M::Error::custom("the API has no such message"))?;
+    let of = message.descriptor();
+    // The messages of an earlier release have the same names, and other fields.
+    let shape = match SHAPES.get(of.full_name()).filter(|_| *of.parent_pool() == *POOL) {
+        Some(known) => known,
+        None => &Shape::of(&of),
+    };
     for member @ Member { field, name, .. } in &shape.members {
         if member.is_flat {
             if let Value::Message(inner) = message.get_field(field).as_ref() {

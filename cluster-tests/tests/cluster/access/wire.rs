@@ -85,11 +85,14 @@ fn one_caller_has_only_its_share() {
     };
     let [eve, ann] = ["eve", "ann"].map(|it| site.token(it, "see"));
     assert!(ask(&eve, 30).contains("OVERLOADED") && ask(&ann, 1).contains(r#""tasks":[]"#));
-    let _open = [0; 9].map(|_| send(&site.cluster.endpoint(1), b""));
+    // The connection of an earlier call may give its seat up late.
+    let mut open = Vec::new();
     wait_for("the seats are taken", || {
-        site.cluster.printed(1).contains("its address has too many")
+        open.push(send(&site.cluster.endpoint(1), b""));
+        !ask(&ann, 1).contains("tasks")
     });
-    assert!(!ask(&ann, 1).contains("tasks"));
+    assert!(open.len() < 10, "{} connections were let in", open.len());
+    wait_for("the log says why", || site.cluster.printed(1).contains("its address has too many"));
 }
 
 #[test]
