@@ -141,13 +141,14 @@ impl Node {
     pub(crate) async fn open_replica(self: &Arc<Self>, partition: Partition) {
         let (log, machine) = self.store.group(partition);
         let links = Links { world: self.world.clone(), from: self.id, to: 0, partition };
+        let vote_of = links.vote_of();
         let raft = match Raft::new(self.id, self.config(), links, log, machine).await {
             Ok(raft) => raft,
             Err(error) => return self.stopped(partition, &error),
         };
         let group = Arc::new(Group {
             partition,
-            barrier: Barrier::new(raft.clone()),
+            barrier: Barrier::new(raft.clone(), vote_of),
             raft,
             since: Instant::now(),
             world: self.world.clone(),

@@ -17,6 +17,7 @@ use raft_store::{
 };
 
 use crate::append;
+use crate::barrier::VoteOf;
 use crate::network::{self, Serve, Unanswered, serve};
 use crate::node::{NOT_HERE, Node};
 use crate::report::Violation;
@@ -46,6 +47,18 @@ impl RaftNetworkFactory<TypeConfig> for Links {
 }
 
 impl Links {
+    /// How the barrier of this group asks the other nodes.
+    pub(crate) fn vote_of(&self) -> VoteOf {
+        let links = self.clone();
+        Arc::new(move |to| {
+            let link = Self { to, ..links.clone() };
+            let work = serve(usize::from(link.partition.0), |node, at| async move {
+                node.store.held().get(at).and_then(|it| it.vote).ok_or(NOT_HERE)
+            });
+            Box::pin(async move { link.call("which vote", work).await.ok() })
+        })
+    }
+
     async fn call<T, E>(&self, what: &str, serve: Serve<Result<T, E>>) -> Called<T>
     where
         T: Send + 'static,

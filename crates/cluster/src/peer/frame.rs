@@ -167,6 +167,8 @@ pub enum Kind {
     Standing = 32,
     /// A node asks for something of a replica that it does not have. Release 0.1.0 lacks this call.
     Replica = 33,
+    /// The votes on the disk of the node, for the barriers of reads. Release 0.1.0 lacks this call.
+    Votes = 34,
     /// The answer to a call.
     Answer = 100,
     /// The call was not served. The payload is a text that says why.
@@ -185,8 +187,10 @@ pub(super) enum Lane {
 impl Kind {
     /// The lane of such a call, and of its answer.
     pub(super) fn lane(self) -> Lane {
-        let is_raft =
-            matches!(self, Self::Append | Self::Vote | Self::PreVote | Self::TransferLeader);
+        let is_raft = matches!(
+            self,
+            Self::Append | Self::Vote | Self::PreVote | Self::TransferLeader | Self::Votes
+        );
         if is_raft { Lane::Raft } else { Lane::Requests }
     }
 }

@@ -3,15 +3,22 @@
 //! A read may only use a round that began after the read arrived. A read that arrives during a
 //! round waits for the next one. A lease is never used, because a paused process would answer with
 //! old state.
+//!
+//! A vote is on the disk before it counts. So if a majority still has the vote of this leader, no
+//! later leader had been elected when the round began. That question wakes no group of another node.
+//! Where it proves nothing, the heartbeats of openraft decide, which also depose an old leader.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use actors::ports::ProposeError;
-use openraft::ReadPolicy;
+use futures::StreamExt;
+use futures::future::{BoxFuture, join, ready};
+use futures::stream::FuturesUnordered;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::LinearizableReadError;
-use raft_store::{LogId, Raft};
+use openraft::{ReadPolicy, ServerState};
+use raft_store::{LogId, NodeId, Raft, Vote};
 use tokio::sync::oneshot;
 
 /// Longest time of one round. One task runs all rounds of a group, so a round without an end would
@@ -20,10 +27,14 @@ pub(super) const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
 type Reached = Result<LogId, ProposeError>;
 
+/// Gives the vote that another node has on its disk at some time after the call, if it answers.
+pub(crate) type VoteOf = Arc<dyn Fn(NodeId) -> BoxFuture<'static, Option<Vote>> + Send + Sync>;
+
 /// The barrier of one group.
 #[derive(Clone)]
 pub struct Barrier {
     raft: Raft,
+    vote_of: VoteOf,
     queue: Arc<Mutex<Queue>>,
 }
 
@@ -34,8 +45,8 @@ struct Queue {
 }
 
 impl Barrier {
-    pub(crate) fn new(raft: Raft) -> Self {
-        Self { raft, queue: Arc::default() }
+    pub(crate) fn new(raft: Raft, vote_of: VoteOf) -> Self {
+        Self { raft, vote_of, queue: Arc::default() }
     }
 
     /// Waits until everything that was acknowledged before the call is applied here. Returns the
@@ -83,21 +94,49 @@ impl Barrier {
     }
 
     async fn round(&self) -> Reached {
-        let linearizer = match self.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
-            Ok(linearizer) => linearizer,
-            Err(error) => {
-                let leader = match error.into_api_error() {
-                    Some(LinearizableReadError::ForwardToLeader(to)) => to.leader_id,
-                    _ => None,
-                };
-                return Err(ProposeError::NotLeader { leader });
-            }
+        let wanted = match self.by_votes().await {
+            Some(committed) => committed,
+            None => self.by_heartbeats().await?,
         };
-        let wanted = *linearizer.read_log_id().log_id();
-        if linearizer.applied() < Some(&wanted) {
-            self.wait_applied(wanted).await?;
-        }
-        Ok(wanted)
+        self.wait_applied(wanted).await.map(|()| wanted)
+    }
+
+    /// The newest committed entry, if it is of this leadership and the votes show that it lasts.
+    async fn by_votes(&self) -> Option<LogId> {
+        let (vote, members) = {
+            let metrics = self.raft.server_metrics();
+            let seen = metrics.borrow_watched();
+            (seen.state == ServerState::Leader).then(|| (seen.vote, seen.membership_config.clone()))
+        }?;
+        let (own, members_id) = (self.raft.node_id(), *members.log_id());
+        let voters = match &members.membership().get_joint_config()[..] {
+            [voters] if voters.contains(own) => voters,
+            _ => return None,
+        };
+        let others = voters.iter().filter(|it| *it != own).map(|it| (self.vote_of)(*it));
+        let needed = voters.len() / 2;
+        let same = FuturesUnordered::from_iter(others).filter(|it| ready(*it == Some(vote)));
+        // The metrics may lag, so the group itself says whether they still hold.
+        let committed = self.raft.with_raft_state(move |now| {
+            let holds = now.server_state == ServerState::Leader
+                && *now.vote_ref() == vote
+                && *now.membership_state.effective().log_id() == members_id;
+            now.local_committed().copied().filter(|it| holds && it.leader_id == vote.leader_id)
+        });
+        let (committed, same) = join(committed, same.take(needed).count()).await;
+        committed.ok()?.filter(|_| same == needed)
+    }
+
+    /// An entry that covers all that is committed, once a majority has answered a heartbeat.
+    async fn by_heartbeats(&self) -> Reached {
+        let linearizer = self.raft.get_read_linearizer(ReadPolicy::ReadIndex).await;
+        linearizer.map(|it| *it.read_log_id().log_id()).map_err(|error| {
+            let leader = match error.into_api_error() {
+                Some(LinearizableReadError::ForwardToLeader(to)) => to.leader_id,
+                _ => None,
+            };
+            ProposeError::NotLeader { leader }
+        })
     }
 
     /// Waits until the state has come to `wanted`. openraft's `await_ready` compares only indexes,

@@ -15,7 +15,7 @@ use raft_store::{
 
 use tokio::time::Instant;
 
-use super::barrier::Barrier;
+use super::barrier::{Barrier, VoteOf};
 use super::findings::{Checksums, Findings};
 use super::known_leader::KnownLeader;
 use super::snapshot::{Incoming, Outgoing};
@@ -71,10 +71,11 @@ impl Group {
         raft: Raft,
         store: &Arc<Store>,
         outgoing: Outgoing,
+        vote_of: VoteOf,
     ) -> Self {
         Self {
             partition,
-            barrier: Barrier::new(raft.clone()),
+            barrier: Barrier::new(raft.clone(), vote_of),
             raft,
             reader: store.reader(partition),
             incoming: Incoming::new(store.clone(), partition),

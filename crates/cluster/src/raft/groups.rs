@@ -12,6 +12,7 @@ use super::group::{self, Group, SILENCE_MAX};
 use super::known_leader::KnownLeader;
 use super::network::Network;
 use super::snapshot::Outgoing;
+use super::votes::VoteCalls;
 use crate::config::Config;
 use crate::exit_error::Coded;
 use crate::members::Layout;
@@ -32,6 +33,7 @@ struct Opener {
     config: Arc<Config>,
     store: Arc<Store>,
     links: Arc<Links>,
+    votes: Arc<VoteCalls>,
     settings: Arc<openraft::Config>,
 }
 
@@ -68,7 +70,7 @@ impl Opener {
             let message = format!("partition {partition} can't be opened: {error}");
             Coded::data("GROUP_UNREADABLE", message)
         })?;
-        Ok(Arc::new(Group::new(partition, raft, store, outgoing)))
+        Ok(Arc::new(Group::new(partition, raft, store, outgoing, self.votes.of(partition))))
     }
 }
 
@@ -100,7 +102,8 @@ impl Groups {
         })?;
         let (config, store, links) = (config.clone(), store.clone(), links.clone());
         let layout = RwLock::new(Layout::founded(cluster.partitions, cluster.generation).into());
-        let opener = Opener { config, store, links, settings: settings.into() };
+        let votes = VoteCalls::new(links.clone());
+        let opener = Opener { config, store, links, votes, settings: settings.into() };
         let slots = (0..Partition::COUNT_MAX).map(|_| Slot::default()).collect();
         let groups = Self { first: opener.open(Partition(0)).await?, opener, slots, layout };
         groups.put(Partition(0), Some(groups.first.clone()));

@@ -56,6 +56,10 @@ impl Node {
         Self { raft, store, _folder: folder }
     }
 
+    fn barrier(&self) -> Barrier {
+        Barrier::new(self.raft.clone(), Arc::new(|_| unreachable!("it is the only voter")))
+    }
+
     /// Lets the disk work until `work` is done. `None` if that does not happen.
     async fn with_disk<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         let mut work = pin!(work);
@@ -152,7 +156,7 @@ async fn entries_that_do_not_follow_the_named_one_are_refused() {
 #[tokio::test(start_paused = true)]
 async fn a_barrier_that_never_becomes_ready_fails_and_the_next_one_is_served() {
     let node = Node::leading_with_a_tail().await;
-    let barrier = Barrier::new(node.raft.clone());
+    let barrier = node.barrier();
     let mut first = pin!(barrier.pass());
     assert!(timeout(ROUND_TIMEOUT / 2, &mut first).await.is_err(), "it waits for the disk");
     let mut second = pin!(barrier.pass());
@@ -166,7 +170,7 @@ async fn a_barrier_that_never_becomes_ready_fails_and_the_next_one_is_served() {
 #[tokio::test(start_paused = true)]
 async fn a_barrier_whose_entry_is_replaced_names_the_new_leader_at_once() {
     let node = Node::leading_with_a_tail().await;
-    let (barrier, since) = (Barrier::new(node.raft.clone()), Instant::now());
+    let (barrier, since) = (node.barrier(), Instant::now());
     let mut waiting = pin!(barrier.pass());
     assert!(timeout(MOMENT, &mut waiting).await.is_err(), "it waits for the disk");
 

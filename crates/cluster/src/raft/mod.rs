@@ -22,6 +22,9 @@ mod serve;
 mod snapshot;
 mod vacancy;
 mod voter;
+mod votes;
+#[cfg(test)]
+mod barrier_tests;
 #[cfg(test)]
 mod guard_tests;
 
@@ -42,3 +45,4 @@ pub(crate) use snapshot::on_disk;
 pub(crate) use standing::GroupStanding;
 pub use vacancy::fill_vacancies;
 pub use voter::Voter;
+pub(crate) use votes::tell_votes;
