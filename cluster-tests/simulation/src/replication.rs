@@ -52,8 +52,9 @@ impl Links {
         let links = self.clone();
         Arc::new(move |to| {
             let link = Self { to, ..links.clone() };
-            let work = serve(usize::from(link.partition.0), |node, at| async move {
-                node.store.held().get(at).and_then(|it| it.vote).ok_or(NOT_HERE)
+            let work = serve(link.partition, |node, partition| async move {
+                node.replica(partition).ok_or(NOT_HERE)?;
+                node.store.held()[usize::from(partition.0)].vote.ok_or(NOT_HERE)
             });
             Box::pin(async move { link.call("which vote", work).await.ok() })
         })

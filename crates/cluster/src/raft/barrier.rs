@@ -114,8 +114,8 @@ impl Barrier {
             _ => return None,
         };
         let others = voters.iter().filter(|it| *it != own).map(|it| (self.vote_of)(*it));
-        let needed = voters.len() / 2;
-        let same = FuturesUnordered::from_iter(others).filter(|it| ready(*it == Some(vote)));
+        // Only the first answers count. To wait for better ones could mean to wait for a silent node.
+        let first = FuturesUnordered::from_iter(others).take(voters.len() / 2);
         // The metrics may lag, so the group itself says whether they still hold.
         let committed = self.raft.with_raft_state(move |now| {
             let holds = now.server_state == ServerState::Leader
@@ -123,8 +123,8 @@ impl Barrier {
                 && *now.membership_state.effective().log_id() == members_id;
             now.local_committed().copied().filter(|it| holds && it.leader_id == vote.leader_id)
         });
-        let (committed, same) = join(committed, same.take(needed).count()).await;
-        committed.ok()?.filter(|_| same == needed)
+        let (committed, agree) = join(committed, first.all(|it| ready(it == Some(vote)))).await;
+        committed.ok()?.filter(|_| agree)
     }
 
     /// An entry that covers all that is committed, once a majority has answered a heartbeat.

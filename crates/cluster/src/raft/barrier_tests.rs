@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use engine::Partition;
 use futures::FutureExt;
-use futures::future::ready;
 use raft_store::testing::Cluster;
 use raft_store::{NodeId, Options, RaftOptions};
 use tempfile::TempDir;
@@ -28,12 +27,16 @@ async fn with_cut_off_leader(folder: &TempDir, size: u64) -> Cluster {
     cluster
 }
 
-/// The barrier of node 1, to which only these nodes tell their votes.
+/// The barrier of node 1, to which only these nodes tell their votes. The calls to others time out.
 fn barrier(cluster: &Cluster, answering: &[NodeId]) -> Barrier {
     let stores = answering.iter().map(|it| (*it, Arc::downgrade(&cluster.members[it].store)));
     let stores = BTreeMap::from_iter(stores);
-    let vote_of = move |node| stores.get(&node)?.upgrade()?.held()[0].vote;
-    Barrier::new(cluster.raft(1, PARTITION), Arc::new(move |node| ready(vote_of(node)).boxed()))
+    let vote_of = move |node| {
+        let vote = stores.get(&node).and_then(|it| it.upgrade()?.held()[0].vote);
+        let after = if vote.is_some() { Duration::ZERO } else { Duration::from_secs(1) };
+        tokio::time::sleep(after).map(move |()| vote).boxed()
+    };
+    Barrier::new(cluster.raft(1, PARTITION), Arc::new(vote_of))
 }
 
 #[tokio::test]

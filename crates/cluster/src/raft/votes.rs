@@ -8,9 +8,10 @@ use bytes::Bytes;
 use engine::Partition;
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
-use raft_store::{Held, NodeId, Store};
+use raft_store::{Held, NodeId};
 
 use super::barrier::VoteOf;
+use super::groups::Groups;
 use super::voter::Voter;
 use crate::codec;
 use crate::peer::{Kind, Links};
@@ -61,7 +62,11 @@ impl VoteCalls {
     }
 }
 
-/// Answers [`Kind::Votes`]. A node that may have forgotten a vote proves nothing.
-pub(crate) fn tell_votes(store: &Store, voter: &Voter) -> Bytes {
-    codec::encode(&if voter.votes() { store.held() } else { Vec::new() })
+/// Answers [`Kind::Votes`], for the groups that would also answer a heartbeat. Any other vote may be
+/// older than one that this node has given: after the loss of a disk, only replicas catch up.
+pub(crate) fn tell_votes(groups: &Groups, voter: &Voter) -> Bytes {
+    let told = (0..).map(Partition).zip(groups.store().held()).map(|(partition, held)| {
+        if voter.votes() && groups.replica(partition).is_some() { held } else { Held::default() }
+    });
+    codec::encode(&Vec::from_iter(told))
 }

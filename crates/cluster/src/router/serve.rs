@@ -21,7 +21,7 @@ impl Router {
         match call.kind {
             Kind::State => return Ok(founding.state().await),
             Kind::Found => return founding.agree(&call.payload).await,
-            Kind::Votes => return Ok(raft::tell_votes(self.groups.store(), &founding.voter)),
+            Kind::Votes => return Ok(raft::tell_votes(&self.groups, &founding.voter)),
             Kind::Account => return self.accounts.answer(&call.payload),
             Kind::Lead => return Ok(answer(&call, |ask| self.lead_here(ask)).await),
             Kind::Members => {
