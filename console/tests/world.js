@@ -18,6 +18,8 @@ export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export const PROGRAM =
   process.env.QUORATE_BIN ?? resolve(ROOT, process.env.CARGO_TARGET_DIR ?? 'target', 'debug/quorate');
 const PATIENCE_MS = 30_000;
+// The shell draws the same pages without building a window around each, which saves a quarter of the CPU time.
+const FIND_BROWSER = 'command -v chromium-headless-shell || command -v chromium';
 // The first two features of Chromium cost a second of work for each window. The rest are those that Playwright turns
 // off, whose list this one replaces.
 const UNWANTED = `WebUIOmniboxPopup WebUIOmniboxAimPopup AvoidUnnecessaryBeforeUnloadCheckSync
@@ -135,7 +137,7 @@ class Server {
    */
   async open(test, path, { user, language = 'en', theme = 'light', width = 1440, height = 900, ...more } = {}) {
     const { timezoneId, userAgent, beside } = more;
-    const executablePath = process.env.CHROMIUM ?? execFileSync('sh', ['-c', 'command -v chromium']).toString().trim();
+    const executablePath = process.env.CHROMIUM ?? execFileSync('sh', ['-c', FIND_BROWSER]).toString().trim();
     browser ??= chromium.launch({
       executablePath,
       args: ['--disable-gpu', `--disable-features=${UNWANTED.split(/\s+/)}`],
