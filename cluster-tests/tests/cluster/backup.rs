@@ -31,7 +31,7 @@ const CHOKED_BYTES: u64 = 1024 * 1024;
 
 /// A cluster of some generation, whose nodes are not started yet.
 fn prepare(nodes: usize, generation: u64) -> Cluster {
-    // A read barrier fails after one heartbeat, and the traffic here keeps the nodes busy.
+    // A read barrier that needs heartbeats fails after one, and the traffic here keeps the nodes busy.
     let settings = Settings::quick(nodes).partitions(PARTITIONS).with("raft", "heartbeat_ms", 250);
     let settings =
         settings.with("raft", "election_min_ms", 750).with("raft", "election_max_ms", 1_200);
