@@ -164,6 +164,7 @@ pub async fn round(plan: &Plan) -> Tally {
         rig,
         clients: JoinSet::new(),
         known: Vec::new(),
+        people: 0,
         seed: plan.seed,
         model,
         began,
@@ -210,6 +211,8 @@ struct Round {
     clients: JoinSet<()>,
     /// The nodes that the clients know.
     known: Vec<u64>,
+    /// The number of clients. It never falls, because each may have claimed a task that only it can complete.
+    people: usize,
     seed: u64,
     model: bpmn::Definition,
     began: jiff::Timestamp,
@@ -297,7 +300,8 @@ impl Round {
         // A growing round has twice the nodes, and clients of its own.
         let each = if self.growth.is_some() { 1 } else { CLIENTS_PER_NODE };
         let clients = known.flat_map(|nodes| std::iter::repeat_n(nodes, each));
-        for (nodes, number) in clients.zip(1..) {
+        self.people = self.people.max(clients.clone().count());
+        for (nodes, number) in clients.cycle().zip(1..).take(self.people) {
             let name = nodes.iter().map(|node| format!("n{node}")).collect::<Vec<_>>().join(",");
             let (shop, client) = (Arc::clone(&self.rig.shop), self.client(nodes).await);
             self.clients.spawn(Worker::new(shop, number, name, client, self.seed).run());
