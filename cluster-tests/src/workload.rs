@@ -202,7 +202,7 @@ impl Worker {
     }
 
     async fn complete(&mut self, task: i64, operator: v1::Operator) {
-        let decision = if self.random.random_ratio(2, 3) { "approve" } else { "refuse" };
+        let decision = if self.random.random_ratio(2, 3) { "approve" } else { "reject" };
         let op =
             Op::CompleteTask { task, user: operator.user.clone(), decision: decision.to_owned() };
         let mut complete = completion(task, operator);
