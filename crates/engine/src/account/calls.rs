@@ -286,10 +286,11 @@ fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed) -> bool {
             it.element != call.element
                 && it.names.iter().any(is_copy)
                 && can_approve(caller.model.definition(), here, Some(it.element))
+                && !refusals::is_free_of(caller, call.branch, here, it.element)
         };
-        !refusals::carries_one(caller, call.branch, here)
-            && (rests::outdated(caller, Some(call.branch)).iter().any(counts)
-                || changed_against_callers(caller, call.branch).iter().any(is_copy))
+        rests::outdated(caller, Some(call.branch)).iter().any(counts)
+            || (!refusals::carries_one(caller, call.branch, here)
+                && changed_against_callers(caller, call.branch).iter().any(is_copy))
     };
     as_if_handed_back(ctx, change, outdates) == Some(true)
 }
@@ -367,10 +368,9 @@ fn guarded_by_callers(ctx: &Ctx<'_>, is_by_submit: bool, depth: usize) -> BTreeS
     let found = called::inside(ctx, parent.instance, |caller| {
         let call = caller.state().activity(parent.call)?;
         let mut names = guarded_by_callers(caller, is_by_submit, depth - 1);
-        // On the way of a refusal, a request may be mended.
-        if !refusals::carries_one(caller, call.branch, Point::In(call.element)) {
-            names.extend(approved(caller, Some(call.branch), is_by_submit));
-        }
+        let counts =
+            |node| !refusals::is_free_of(caller, call.branch, Point::In(call.element), node);
+        names.extend(approved_at(caller, Some(call.branch), is_by_submit, &counts));
         Some(names.iter().flat_map(|name| handed(caller.model, call.element, name)).collect())
     });
     found.flatten().unwrap_or_default()
@@ -391,6 +391,16 @@ fn at_stake(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<Arc<str>> {
 /// The variables that approvals guard on the way to a branch, or anywhere. Against a new submit, a node
 /// without guards has all that it showed.
 pub(super) fn approved(ctx: &Ctx<'_>, to: Option<LocalId>, is_by_submit: bool) -> BTreeSet<String> {
+    approved_at(ctx, to, is_by_submit, &|_| true)
+}
+
+/// The same, if only some nodes count.
+fn approved_at(
+    ctx: &Ctx<'_>,
+    to: Option<LocalId>,
+    is_by_submit: bool,
+    counts: &dyn Fn(ElementIndex) -> bool,
+) -> BTreeSet<String> {
     let (state, mut names) = (ctx.state(), BTreeSet::new());
     let seen = at_stake(ctx, to.unwrap_or(Instance::ROOT_BRANCH));
     for spot in way::current(ctx.model.definition(), state, to) {
@@ -417,7 +427,10 @@ pub(super) fn approved(ctx: &Ctx<'_>, to: Option<LocalId>, is_by_submit: bool) -
                         && rests_on(ctx, visit.element, name, is_by_submit))
             }
         };
-        names.extend(seen.iter().filter(guards).map(ToString::to_string));
+        let mut guarded = seen.iter().filter(guards).peekable();
+        if guarded.peek().is_some() && counts(visit.element) {
+            names.extend(guarded.map(ToString::to_string));
+        }
     }
     names
 }

@@ -7,6 +7,7 @@ use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, Throw};
 use expr::Value;
 
 use super::{Point, calls, can_approve, can_reach, goes_out, locals, refusals, rests, way};
+use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
@@ -40,6 +41,50 @@ pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
         names.extend(changed.filter(|name| left_out.is_concerned(ctx, name, None)));
     }
     names
+}
+
+/// True if lines that led to a visit have chosen again and left it out, as they would have at first for the
+/// request as it is now. Then the file itself says who decides. `names` have outdated the visit. Decisions and
+/// flags don't count, because lines that only spare somebody a second round say nothing about a new value.
+pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, names: &BTreeSet<Arc<str>>) -> bool {
+    let (state, definition, visit) = (ctx.state(), ctx.model.definition(), spot.visit(ctx.state()));
+    let leads_there = |flows: &[FlowIndex]| {
+        let from = Vec::from_iter(flows.iter().map(|it| Point::In(definition.flow(*it).target)));
+        way::still_to_come(definition, &from).contains(&visit.element)
+    };
+    let newest = |element: ElementIndex| {
+        let mut way = state.way().into_iter().rev().map(|(branch, index)| Spot { branch, index });
+        let found = way.find(|it| {
+            let other = it.visit(state);
+            other.element == element
+                && other.decision.is_some()
+                && !state.is_of_another_run(it.branch, spot.branch)
+        });
+        found.map(|it| it.visit(state)).filter(|it| it.gave > visit.gave)?.decision.as_ref()
+    };
+    let has_turned = |first: &Visit| {
+        let (old, new) = (first.decision.as_ref()?, newest(first.element)?);
+        if !leads_there(&old.flows) || leads_there(&new.flows) {
+            return None;
+        }
+        // A choice has only the inputs that were set, of the lines that it has tried.
+        let mut inputs = Variables::from([DECISION, DECISIONS].map(|it| (it.into(), Value::Null)));
+        inputs.extend(old.inputs.clone());
+        for it in rests::changed(state, spot.branch, first.gave, 0) {
+            let mut results = definition.elements.iter().flat_map(model::results);
+            let is_of_request = names.contains(&it.name)
+                || (it.is_by_initiator && !results.any(|result| *result == *it.name));
+            let value = match is_of_request {
+                true => new.inputs.get(&it.name).or(state.variable(spot.branch, &it.name)),
+                false => old.inputs.get(&it.name).or(it.old()),
+            };
+            inputs.insert(it.name.clone(), value.cloned().unwrap_or(Value::Null));
+        }
+        let at_first = route::choose(ctx, spot.branch, first.element, &inputs).ok()??;
+        Some(!leads_there(&at_first.flows))
+    };
+    let before = state.branches_around(spot.branch).flat_map(|it| &state.branch(it).path);
+    before.filter(|it| it.gave < visit.gave).any(|it| has_turned(it) == Some(true))
 }
 
 /// The variables that the lines of a visit read and that have changed since, and all that the lines would see now.

@@ -81,7 +81,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
         |id| refusals.iter().any(|it| it.entry.id == id && it.may_be_read(ctx, &tokens));
     found.retain(|it| match it.kind {
         DebtKind::Refusal => can_approve(definition, here, None) && !may_be_read(it.id),
-        DebtKind::Value if refusals::carries_one(ctx, branch, here) => false,
+        DebtKind::Value if refusals::is_free_of(ctx, branch, here, it.element) => false,
         DebtKind::Value if it.id == calls::OF_CALLERS => can_approve(definition, here, None),
         _ => can_approve(definition, here, Some(it.element)),
     });

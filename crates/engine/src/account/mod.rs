@@ -42,7 +42,9 @@ use crate::library::NoLibrary;
 use crate::limits::Limits;
 use crate::model::Model;
 
-pub(crate) use way::{Point, can_approve, can_reach, current, goes_out, still_to_come, tokens};
+pub(crate) use way::{
+    Point, can_approve, can_reach, current, goes_out, has_effect, still_to_come, tokens,
+};
 
 /// Something that stands between an instance and its approval.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -170,11 +170,33 @@ fn carried(ctx: &Ctx<'_>, line: Spot, entry: Entry) -> Option<Refusal> {
 }
 
 /// True for a token between a line that has read a refusal and the place where that leads. What it does
-/// there is drawn for the refusal, and needs no valid approval.
+/// there is drawn for the refusal.
 pub(crate) fn carries_one(ctx: &Ctx<'_>, branch: LocalId, at: Point) -> bool {
-    let carries =
-        |it: &Refusal| at.element() != it.entry.element && is_on(ctx.state(), &it.way, branch, at);
-    unsettled(ctx).iter().any(carries)
+    carried_from(ctx, branch, at).next().is_some()
+}
+
+/// The nodes whose refusals a token carries.
+fn carried_from(ctx: &Ctx<'_>, branch: LocalId, at: Point) -> impl Iterator<Item = ElementIndex> {
+    let carries = move |it: &Refusal| {
+        at.element() != it.entry.element && is_on(ctx.state(), &it.way, branch, at)
+    };
+    unsettled(ctx).into_iter().filter(carries).map(|it| it.entry.element)
+}
+
+/// True if a token needs no valid decision of a node, because it carries a refusal. A way back is not free
+/// where it pays or repeats ordinary work, unless that node can still be asked before the one that has refused.
+pub(crate) fn is_free_of(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: ElementIndex) -> bool {
+    let (definition, source) = (ctx.model.definition(), ctx.element(at.element()));
+    let start = ctx.state().branch(Instance::ROOT_BRANCH).path.first();
+    let start = start.map(|it| Point::In(it.element));
+    let needs_node = |refused: ElementIndex| {
+        let ahead = |wall| can_reach(definition, [at], wall);
+        let is_ordinary = || can_reach(definition, start, Some(refused)).contains(&at);
+        (source.extras().pays == Some(true) || (way::goes_out(&source.kind) && is_ordinary()))
+            && ahead(None).contains(&Point::In(refused))
+            && (node == at.element() || !ahead(Some(refused)).contains(&Point::In(node)))
+    };
+    carried_from(ctx, branch, at).any(|refused| !needs_node(refused))
 }
 
 /// True for a branch that has caught what the process itself has thrown since a revision.

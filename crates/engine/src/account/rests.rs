@@ -447,10 +447,8 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         let counts = |name: &str| {
             ctx.model.is_main(visit.element) || locals::is_guarded_behind(ctx, visit.element, name)
         };
-        names.retain(|name| {
-            counts(name) && !is_routed_anew(state, visit, name) && !is_set_anew(ctx, spot, name)
-        });
-        if !names.is_empty() {
+        names.retain(|name| counts(name) && !is_set_anew(ctx, spot, name));
+        if !names.is_empty() && !choices::is_left_out_now(ctx, spot, &names) {
             let people = visit.done.iter().flat_map(|it| it.handlers.clone()).collect();
             let names = names.iter().map(ToString::to_string).collect();
             found.push(Entry {
@@ -499,22 +497,6 @@ fn is_open_task(state: &Instance, spot: Spot) -> bool {
     let branch = state.branch(spot.branch);
     spot.index + 1 == branch.path.len()
         && matches!(branch.at, Place::Activity(id) if state.task(id).is_some() && crate::approval::step_of(state, id).is_none())
-}
-
-/// True if the flow has come round to before a visit, and lines have chosen by the new value since.
-/// Then the file itself says who decides about that value.
-fn is_routed_anew(state: &Instance, visit: &Visit, name: &str) -> bool {
-    let (mut before, mut has_come_round) = (BTreeSet::new(), false);
-    state.way().into_iter().any(|(branch, index)| {
-        let it = &state.branch(branch).path[index];
-        if it.gave <= visit.gave {
-            before.insert(it.element);
-            return false;
-        }
-        has_come_round |= before.contains(&it.element) && index > 0;
-        let read = it.decision.as_ref().and_then(|it| it.inputs.get(name));
-        has_come_round && read.is_some() && read == state.variable(branch, name)
-    })
 }
 
 /// See [`super::changes_after_approval`].

@@ -308,6 +308,11 @@ pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet
     found.into_iter().map(Point::element).collect()
 }
 
+/// True for an element whose work goes out, or at which a person pays.
+pub(crate) fn has_effect(element: &bpmn::Element) -> bool {
+    goes_out(&element.kind) || element.extras().pays == Some(true)
+}
+
 /// True for an element whose work reaches outside of the instance.
 pub(crate) fn goes_out(kind: &ElementKind) -> bool {
     let sends = |throws: &[Throw]| {

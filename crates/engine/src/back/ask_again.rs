@@ -257,12 +257,12 @@ fn needs(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: ElementIndex) -> bool 
     let definition = ctx.model.definition();
     let may_mend = || {
         ctx.state().account().has_refusal()
-            && !account::goes_out(&ctx.element(at.element()).kind)
+            && !account::has_effect(ctx.element(at.element()))
             && account::can_reach(definition, [at], None).contains(&Point::In(node))
     };
     account::can_approve(definition, at, Some(node))
         && !may_mend()
-        && !refusals::carries_one(ctx, branch, at)
+        && !refusals::is_free_of(ctx, branch, at, node)
 }
 
 /// The visit that the flow can go back to for a visit: that one, or else the fork, sub-process or

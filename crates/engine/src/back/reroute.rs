@@ -44,6 +44,9 @@ pub(crate) fn reroute(
     };
     check_data(ctx, &site, variables)?;
     if is_there(ctx.state(), &site, &moved) {
+        let mut new = variables.clone();
+        new.retain(|name, value| ctx.state().variable(moved[0], name) != Some(value));
+        ctx.set_variables(moved[0], &new);
         return Ok(());
     }
     let plan = plan(ctx, &site, &moved, *siblings)?;

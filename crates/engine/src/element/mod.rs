@@ -150,12 +150,12 @@ pub(crate) fn work(
         && (refusals::end_beside(ctx, branch, element)
             || refused_ends::end_before(ctx, branch, element)
             || waiting::for_an_earlier_job(ctx, branch, element)
-            || elsewhere::holds_up(ctx, branch, element, Stage::Working)
-            || last_check::stops_work(ctx, branch, element))
+            || elsewhere::holds_up(ctx, branch, element, Stage::Working))
     {
         return Ok(());
     }
-    if rules::stops_work(ctx, branch, element)
+    if (account::has_effect(ctx.element(element)) && last_check::stops_work(ctx, branch, element))
+        || rules::stops_work(ctx, branch, element)
         || beans::ask(ctx, branch, element, beans::Place::Work)
     {
         return Ok(());

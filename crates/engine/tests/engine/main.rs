@@ -15,6 +15,7 @@ mod derived_values;
 mod unknown_values;
 mod other_choosers;
 mod rounds_and_calls;
+mod rework_loops;
 mod owed_people;
 mod imported_files;
 mod ended_calls;

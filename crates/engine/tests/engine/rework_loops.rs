@@ -1,0 +1,171 @@
+//! A drawn line back switches no guard off: neither the lines of the next round, nor work on the way back.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const CFO: &str = "user a who=cfo +guarded=amount";
+const PAY: &str = "job pay -> e\nend e";
+const REJECTED: &str = "[= decision = \"reject\"]";
+/// Finance sends the request back, and the initiator makes it 90,000.
+const RAISED: &str = "complete f user=fin decision=reject; complete d user=ines $amount=90000";
+
+fn state_after(process: &str, acts: &str) -> String {
+    let mut family = Family::start(process, IDLE);
+    let printed = family.caller(acts);
+    assert!(!printed.starts_with('!'), "{printed}");
+    family.state()
+}
+
+/// Finance decides at `f`, and its reject leads back to the draft.
+fn with_draft(between: &str) -> String {
+    format!(
+        "start s -> d\nuser d assignee=ines -> x\n{between}
+        user f assignee=fin -> y\nxor y -> d {REJECTED}, pay default\n{PAY}"
+    )
+}
+
+#[test]
+fn the_lines_of_a_loop_in_another_branch_leave_the_guard_on() {
+    let process = format!(
+        "start s -> k\nand k -> a, x\n{CFO} -> j
+        xor x -> b [= amount > 500000], f default\nuser b assignee=bob -> y\nuser f assignee=fin -> y
+        xor y -> d {REJECTED}, j default\nuser d assignee=ines -> x\nand j -> pay\n{PAY}"
+    );
+    let acts = format!("complete a user=cfo; {RAISED}; complete f user=fin");
+    assert!(!state_after(&process, &acts).contains("pay"));
+    assert_eq!(state_after(&process, &format!("{acts}; complete a user=cfo")), "pay");
+}
+
+#[test]
+fn lines_that_spare_somebody_a_second_round_do_not_approve_a_new_amount() {
+    for (line, flag) in [
+        ("amount > 50 and decisions.a != \"approve\"", ""),
+        ("amount > 50 and seen != true", " $seen=true"),
+    ] {
+        let process = with_draft(&format!("xor x -> a [= {line}], f default\n{CFO} -> f"));
+        let first = format!("complete d user=ines; complete a user=cfo{flag}");
+        let mut family = Family::start(&process, IDLE);
+        family.caller(&format!("{first}; {RAISED}"));
+        if family.state() == "f" {
+            family.caller("complete f user=fin");
+        }
+        assert_eq!(family.state(), "a", "{line}");
+    }
+}
+
+#[test]
+fn a_tier_that_the_new_request_does_not_reach_is_not_asked_again() {
+    let tiers = "xor x -> a [= amount > 50], b default\nuser a who=cfo +guarded=amount,iban -> f
+        user b who=bob +guarded=amount -> f";
+    let lowered = "complete d user=ines $iban=1; complete a user=cfo; complete f user=fin decision=reject; \
+        complete d user=ines $amount=40 $iban=2; complete b user=bob";
+    for (last, wanted) in [("", "pay"), (" $amount=30", "b"), (" $amount=60", "a")] {
+        let acts = format!("{lowered}; complete f user=fin{last}");
+        assert_eq!(state_after(&with_draft(tiers), &acts), wanted, "{last}");
+    }
+}
+
+#[test]
+fn a_request_of_another_kind_goes_to_the_people_of_that_kind() {
+    let kinds = format!(
+        "xor x -> b [= kind = 2], a default\n{CFO} -> f\nuser b who=bob +guarded=amount -> f"
+    );
+    let acts = format!(
+        "complete d user=ines $kind=1; complete a user=cfo; {RAISED} $kind=2; \
+         complete b user=bob; complete f user=fin"
+    );
+    assert_eq!(state_after(&with_draft(&kinds), &acts), "pay");
+}
+
+#[test]
+fn work_before_the_tiers_of_the_next_round_asks_nobody_of_the_last() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> check\njob check -> x
+        xor x -> a [= amount > 50], f default\n{CFO} -> f
+        user f assignee=fin -> y\nxor y -> d {REJECTED}, pay default\n{PAY}"
+    );
+    let acts = "complete d user=ines; complete-job check; complete a user=cfo; \
+        complete f user=fin decision=reject; complete d user=ines $amount=40; complete-job check";
+    assert_eq!(state_after(&process, acts), "f");
+}
+
+/// The CFO, the node `c`, and finance, whose reject leads through a correction to `back`.
+fn confirmed(node: &str, back: &str) -> String {
+    format!(
+        "start s -> a\n{CFO} -> c\n{node}\nuser f assignee=fin -> y
+        xor y -> d {REJECTED}, e default\nuser d assignee=ines -> {back}\nend e"
+    )
+}
+
+#[test]
+fn a_payment_on_the_way_back_does_not_go_out_with_another_amount() {
+    let marked = "job c -> f\n<serviceTask id='again' quorate:jobType='again' quorate:pays='true'/>
+        flow again -> f";
+    for (node, back) in [("job c -> f", "c"), (marked, "again")] {
+        let mut family = Family::start(&confirmed(node, back), IDLE);
+        let printed = family.caller(&format!("complete a user=cfo; complete-job c; {RAISED}"));
+        says(&printed, "! FIELD_NOT_ALLOWED");
+        family.caller("complete d user=ines");
+        assert_eq!(family.state(), back);
+    }
+}
+
+#[test]
+fn a_first_payment_on_the_way_back_waits_for_the_guard() {
+    let process = confirmed("xor c -> pay [= advance = true], f default\njob pay -> f", "c");
+    let acts = format!("complete a user=cfo; {RAISED} $advance=true");
+    assert_eq!(state_after(&process, &acts), "a");
+    assert_eq!(state_after(&process, &format!("{acts}; complete a user=cfo")), "pay");
+}
+
+#[test]
+fn a_called_process_pays_no_other_amount_in_the_second_round() {
+    let called = "start s -> b\nuser b assignee=bob -> pay\njob pay -> e\nend e";
+    let mut family = Family::start(&confirmed("CALL\nflow c -> f", "c"), called);
+    family.caller("complete a user=cfo");
+    family.child("complete b user=bob; complete-job pay");
+    family.caller("complete f user=fin decision=reject; complete d user=ines");
+    says(&family.child("complete b user=bob $amount=90000"), "! FIELD_NOT_ALLOWED");
+}
+
+#[test]
+fn a_called_correction_may_change_the_amount_and_send_its_mail() {
+    let caller = format!(
+        "start s -> a\n{CFO} -> f\nuser f assignee=fin -> y\nxor y -> c {REJECTED}, pay default
+        CALL\nflow c -> f\n{PAY}"
+    );
+    let called = "start s -> d\nuser d assignee=ines -> mail\njob mail -> e\nend e";
+    let mut family = Family::start(&caller, called);
+    family.caller("complete a user=cfo; complete f user=fin decision=reject");
+    family.child("complete d user=ines $amount=90000; complete-job mail");
+    assert_eq!(family.state(), "a");
+}
+
+const CASHIER: &str = "<userTask id='c' quorate:assignee='hal' quorate:pays='true'/>";
+
+#[test]
+fn a_cashier_waits_for_the_guard_after_an_earlier_reject() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> a\n{CFO} -> x\nxor x -> d {REJECTED}, b default
+        user b assignee=bob -> c\n{CASHIER}\nflow c -> y\nxor y -> d {REJECTED}, e default\nend e"
+    );
+    let acts = "complete d user=ines; complete a user=cfo decision=reject; complete d user=ines; \
+        complete a user=cfo; complete b user=bob $amount=90000";
+    assert_eq!(state_after(&process, acts), "a");
+}
+
+#[test]
+fn a_cashier_on_the_way_back_waits_for_the_guard() {
+    let process = confirmed(&format!("{CASHIER}\nflow c -> f"), "c");
+    let acts = format!("complete a user=cfo; complete c user=hal; {RAISED}");
+    assert_eq!(state_after(&process, &acts), "a");
+}
+
+#[test]
+fn a_reroute_to_where_the_token_is_sets_its_variables() {
+    let process = format!("start s -> a\n{CFO} -> b\nuser b assignee=bob -> pay\n{PAY}");
+    let reroute = "complete a user=cfo; reroute from=b to=b user=root groups=admin reason=r";
+    assert_eq!(state_after(&process, &format!("{reroute} $amount=100")), "b");
+    assert_eq!(state_after(&process, &format!("{reroute} $amount=90000")), "a");
+}
