@@ -29,6 +29,14 @@ pub fn get(url: &str) -> Result<Answer, String> {
     read("GET", url, agent().get(url).call())
 }
 
+/// Sends a GET request with a token.
+///
+/// # Errors
+/// If there was no answer.
+pub fn get_as(url: &str, token: &str) -> Result<Answer, String> {
+    read("GET", url, agent().get(url).header("authorization", format!("Bearer {token}")).call())
+}
+
 /// Sends JSON in a POST request.
 ///
 /// # Errors

@@ -36,6 +36,7 @@ tests:
       - { series: 'quorate_backup_every_seconds{job="quorate"}', values: 600+0x70 }
       - { series: 'quorate_backup_newest_seconds{job="quorate"}', values: 0+60x70 }
       - { series: 'quorate_backup_shipped_seconds{job="quorate"}', values: 0+60x70 }
+      - { series: 'quorate_backup_failures_total{job="quorate"}', values: 0+0x30 1+0x40 }
       - { series: 'quorate_node_build{job="quorate",version="a"}', values: 1+0x70 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 1h, exp_samples: [] }
@@ -74,6 +75,7 @@ tests:
       - { series: 'quorate_backup_every_seconds{job="quorate"}', values: 600+0x70 }
       - { series: 'quorate_backup_newest_seconds{job="quorate"}', values: 0+0x70 }
       - { series: 'quorate_backup_shipped_seconds{job="quorate"}', values: 0+0x70 }
+      - { series: 'quorate_backup_failures_total{job="quorate"}', values: 0+1x70 }
       - { series: 'quorate_node_build{job="quorate",version="a"}', values: 1+0x70 }
       - { series: 'quorate_node_build{job="quorate",version="b"}', values: 1+0x70 }
     promql_expr_test:
@@ -95,6 +97,7 @@ tests:
           - { labels: '{alertname="QuorateDiskFillsUp"}', value: 1 }
           - { labels: '{alertname="QuorateDiskFull"}', value: 1 }
           - { labels: '{alertname="QuorateBackupOld"}', value: 1 }
+          - { labels: '{alertname="QuorateBackupsFail"}', value: 1 }
           - { labels: '{alertname="QuorateLogNotShipped"}', value: 1 }
           - { labels: '{alertname="QuorateRemovalBehind"}', value: 1 }
           - { labels: '{alertname="QuorateVersionsDiffer"}', value: 1 }

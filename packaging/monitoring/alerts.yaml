@@ -110,6 +110,12 @@ groups:
         annotations:
           summary: "The newest backup is {{ $value | humanizeDuration }} old"
           runbook_url: docs/operate/alerts.md#quoratebackupold
+      - alert: QuorateBackupsFail
+        expr: sum by (job) (increase(quorate_backup_failures_total[1h])) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: "Backups keep failing, perhaps only those of a created tenant"
+          runbook_url: docs/operate/alerts.md#quoratebackupsfail
       - alert: QuorateLogNotShipped
         expr: time() - max by (job) (quorate_backup_shipped_seconds) > 90
         for: 5m

@@ -51,6 +51,10 @@ pub(crate) struct BackupFigures {
     pub(super) gaps: Arc<AtomicU64>,
     /// True while attempts fail.
     fails: Arc<AtomicBool>,
+    /// Failed attempts. Created tenants count with the server, because a scrape of their own would wake them.
+    failures: Arc<AtomicU64>,
+    /// The created tenant, if these are its figures.
+    tenant: Option<String>,
 }
 
 /// What the backups and the log share while this node leads.
@@ -237,15 +241,28 @@ pub(super) fn listed(source: &Source, upload: &Upload, name: String) -> File {
 
 impl BackupFigures {
     pub(crate) fn new(config: BackupConfig) -> Self {
-        let (newest_ms, shipped_ms, gaps, fails) = Default::default();
-        Self { config, newest_ms, shipped_ms, gaps, fails }
+        let (newest_ms, shipped_ms, gaps, fails, failures) = Default::default();
+        Self { config, newest_ms, shipped_ms, gaps, fails, failures, tenant: None }
+    }
+
+    /// These figures as those of a created tenant of a server.
+    pub(crate) fn of_created(&self, tenant: &str, server: &Self) -> Self {
+        Self { failures: server.failures.clone(), tenant: Some(tenant.to_owned()), ..self.clone() }
     }
 
     /// Logs an error, unless it is the same as the one before.
     pub(super) fn report(&self, said: &mut Option<Coded>, error: Option<Coded>) {
         if let Some(Coded { code, message, .. }) = error.as_ref().filter(|_| error != *said) {
-            tracing::warn!(event = "backup_failed", code, why = message, "it is tried again");
+            let tenant = self.tenant.as_deref();
+            tracing::warn!(
+                event = "backup_failed",
+                tenant,
+                code,
+                why = message,
+                "it is tried again"
+            );
         }
+        self.failures.fetch_add(error.is_some().into(), Ordering::Relaxed);
         self.fails.store(error.is_some(), Ordering::Relaxed);
         *said = error;
     }
@@ -291,8 +308,17 @@ impl Collector for BackupFigures {
                 ConstGauge::new(value).encode(metric)?;
             }
         }
-        let help = "Gaps that this node has found in the shipped log";
-        let metric = encoder.encode_descriptor("backup_gaps", help, None, MetricType::Counter)?;
-        ConstCounter::new(self.gaps.load(Ordering::Relaxed)).encode(metric)
+        for (name, help, count) in [
+            ("backup_gaps", "Gaps that this node has found in the shipped log", &self.gaps),
+            (
+                "backup_failures",
+                "Failed attempts to take a backup or ship the log, also those of created tenants",
+                &self.failures,
+            ),
+        ] {
+            let metric = encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
+            ConstCounter::new(count.load(Ordering::Relaxed)).encode(metric)?;
+        }
+        Ok(())
     }
 }

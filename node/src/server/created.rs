@@ -14,6 +14,7 @@ use api::backend::Later;
 use axum::extract::Request;
 use axum::http::StatusCode;
 use cluster::config::{CREATED, CreatedTenant};
+use cluster::members::Layout;
 use cluster::peer::PeerService;
 use cluster::router::{CreatedTenants, Source, unavailable};
 use futures::FutureExt;
@@ -53,10 +54,15 @@ impl Created {
         let host = self.host.get_or_init(|| {
             let (tls, fatal, visits) =
                 (self.tls.clone(), self.fatal.clone(), Semaphore::new(VISITS_MAX));
-            Arc::new(Host { server: server.router.clone(), door: door.clone(), tls, fatal, visits })
+            let (server, backups) = (server.router.clone(), server.backups.clone());
+            Arc::new(Host { server, backups, door: door.clone(), tls, fatal, visits })
         });
         let own = Arc::downgrade(self);
         server.local.created.get_or_init(|| own.clone() as Weak<dyn CreatedHere>);
+        let listed = own.clone();
+        server.router.created_layouts.get_or_init(|| {
+            Box::new(move || listed.upgrade().map(|it| it.layouts()).unwrap_or_default())
+        });
         let all = move |is: &dyn Fn(&Resident) -> bool| {
             own.upgrade().is_some_and(|it| it.residents().values().all(|it| is(it)))
         };
@@ -159,6 +165,13 @@ impl Created {
             };
             tasks.insert(folder, tokio::spawn(moves));
         }
+    }
+
+    fn layouts(&self) -> Vec<(String, Arc<Layout>)> {
+        self.residents()
+            .iter()
+            .filter_map(|(name, it)| Some((name.clone(), it.layout()?)))
+            .collect()
     }
 
     fn residents(&self) -> RwLockReadGuard<'_, BTreeMap<String, Arc<Resident>>> {

@@ -78,11 +78,18 @@ async fn prepare_company(client: &Client) {
     let names = r#"<signal id="go" name="go"/><message id="paid" name="paid"/><process "#;
     let file = String::from_utf8(file).unwrap().replace("<process ", names);
     client.call(deployment(vec![(name, file.into())])).await.unwrap();
+    client.call(early_signal()).await.unwrap();
     let people = json!({"people": [{"id": "ann"}, {"id": "cleo", "roles": ["CFO"]}]});
     let content = people.to_string().into();
     client.call(v1::ImportDirectoryRequest { content, ..Default::default() }).await.unwrap();
     let rule = json!({"id": "cfo", "kind": "approval", "roles": ["CFO"], "processes": ["spend"]});
     client.call_json("SetRule", rule).await.unwrap();
+}
+
+/// It is sent before any instance listens.
+fn early_signal() -> v1::BroadcastSignalRequest {
+    let (name, variables_json) = ("go".into(), r#"{"early":true}"#.into());
+    v1::BroadcastSignalRequest { request_id: Some(request_id("early")), name, variables_json }
 }
 
 fn message(number: u32) -> v1::PublishMessageRequest {
@@ -140,6 +147,7 @@ async fn messages_and_signals_reach_each_partition(client: &Client, old: Vec<i64
     for number in (0..old.len() as u32).step_by(2) {
         client.call(message(number)).await.unwrap();
     }
+    client.call(early_signal()).await.unwrap();
     // A signal is lost on an instance that has not subscribed yet.
     within(PATIENCE, "each listener gets its signal and its message", async || {
         client
@@ -152,6 +160,10 @@ async fn messages_and_signals_reach_each_partition(client: &Client, old: Vec<i64
         Some(())
     })
     .await;
+    for key in new.iter().step_by(2) {
+        let has_it = look(client, *key).await.unwrap().variables.contains_key("early");
+        assert!(!has_it, "a repeat has reached partition {}", partition_of(*key));
+    }
 }
 
 async fn an_export_has_all_and_an_import_makes_each_once(old: &Cluster, count: usize) {

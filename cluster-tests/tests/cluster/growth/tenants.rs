@@ -1,6 +1,6 @@
 //! Tenants that a command creates: their whole life, their sleep, and their backups.
 
-use cluster_tests::CANARY;
+use cluster_tests::{CANARY, rest};
 
 use super::*;
 
@@ -153,6 +153,63 @@ async fn a_tenant_is_created_renewed_removed_and_restored_apart_from_all_others(
     };
     has_survived(&cluster).await;
     has_survived(&server.saved_and_restored(cluster, 1).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_metrics_of_the_server_show_that_the_backups_of_a_tenant_fail() {
+    let server = Server::new();
+    let place = server.folder.path().join("place");
+    let cluster =
+        Cluster::start_with(server.settings(1).with("backup", "place", format!("{place:?}")));
+    let failures = async || {
+        let all = rest::get_as(&format!("{}/metrics", cluster.admin(1)), &server.root).ok()?.text;
+        all.lines()
+            .find_map(|it| it.strip_prefix("quorate_backup_failures_total ")?.parse::<u64>().ok())
+    };
+    let archive = async || Some(place.read_dir().ok()?.next()?.ok()?.path());
+    let archive = within(PATIENCE, "the archive begins", archive).await;
+    std::fs::write(archive.join("created"), "no folder can be made here").unwrap();
+    let before = failures().await.unwrap();
+
+    server.token(&cluster, "create red").await;
+    within(PATIENCE, "the alert's count", async || failures().await.filter(|it| *it > before + 3))
+        .await;
+    let printed = cluster.printed(1);
+    assert!(
+        printed.lines().any(|it| it.contains("backup_failed") && it.contains(r#""tenant":"red""#))
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_drain_or_removal_takes_the_majority_of_a_sleeping_tenant() {
+    take_turn(Load::Nodes);
+    let server = Server::new();
+    // The server's only partition is on all nodes, so it bears the loss of two.
+    let cluster = Cluster::start_with(server.settings(5).partitions(1));
+    let red = server.token(&cluster, "create red --partitions 2").await;
+    let holders = placed(&cluster, &red, 3).await.remove(1);
+    server.until_awake(&cluster, "red", false).await;
+    let refusal = async |command: String| {
+        let said = try_quorate(&cluster, &server.root, &command).await.unwrap_err();
+        assert!(said.contains("in the tenant `red`"), "{command}: {said}");
+    };
+    let kill = async |node: u64| {
+        cluster.kill(node);
+        let is_missed = async || {
+            for other in cluster.ids().filter(|it| *it == holders[2] || !holders.contains(it)) {
+                let client = client_as(&cluster, &[other], &server.root).await;
+                let nodes = client.call(v1::GetStatusRequest {}).await.ok()?.nodes;
+                nodes.iter().find(|it| it.node_id == node && !it.reachable)?;
+            }
+            Some(())
+        };
+        within(PATIENCE, "the others miss it", is_missed).await;
+    };
+
+    kill(holders[0]).await;
+    refusal(format!("cluster drain {}", holders[2])).await;
+    kill(holders[1]).await;
+    refusal(format!("cluster remove {}", holders[0])).await;
 }
 
 async fn only_the_root_of_the_server_manages_tenants(

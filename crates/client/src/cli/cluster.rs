@@ -176,9 +176,14 @@ impl View {
 
     /// A node that has not applied all of `target` yet. None if every node has.
     fn behind(&self, target: &BTreeMap<u32, u64>) -> Option<String> {
+        let has_answered = |node: &NodeStatus| self.replies().any(|it| it.node_id == node.node_id);
+        let is_whole = self.replies().any(|it| !it.nodes.is_empty())
+            && self.replies().flat_map(|it| &it.nodes).all(has_answered);
         for (endpoint, answer) in &self.answers {
             let reply = match answer {
                 Ok(reply) => reply,
+                // It is that of a node that was removed.
+                Err(_) if is_whole => continue,
                 Err(error) => {
                     return Some(format!("{endpoint} does not answer: {}", error.message));
                 }

@@ -331,7 +331,8 @@ pub(super) const TABLE: &[Entry] = &[
         table(&it["tenants"], "name, created_at as created, awake")
     }),
     entry("tenant renew", "RenewTenant", |it| list(it, "name, root_token")),
-    entry("tenant remove", "RemoveTenant", done),
+    // An unknown name is no error, so what is left shows a typo.
+    entry("tenant remove", "RemoveTenant", |it| table(&it["tenants"], "name as remaining")),
     entry("storage", "GetStorage", super::storage::text),
     entry("cluster drain", "DrainNode", super::cluster::leaders_text),
     entry("cluster transfer", "TransferLeader", super::cluster::leaders_text).must("to"),

@@ -79,7 +79,8 @@ impl Founding {
                 Ok(false) => {}
                 Err(error) => {
                     if rounds.is_multiple_of(100) {
-                        tracing::warn!(event = "founding_waits", error);
+                        let tenant = &self.config.source.tenant;
+                        tracing::warn!(event = "founding_waits", tenant, error);
                     }
                 }
             }

@@ -116,7 +116,8 @@ impl Replicas {
             && let Err(error) =
                 group.initialize(founders.iter().map(|it| (*it, Peer::default())).collect()).await
         {
-            tracing::warn!(event = "founding_waits", partition = partition.0, error);
+            let tenant = &node.config.source.tenant;
+            tracing::warn!(event = "founding_waits", tenant, partition = partition.0, error);
         }
     }
 

@@ -2,19 +2,20 @@
 //! itself. Each node follows it by itself.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use access::secret::Fingerprint;
 use actors::ports::Clock;
 use actors::request::{Ask, Failure};
 use engine::{GrowthChange, Partition};
-use raft_store::{ReadError, StateReader};
+use raft_store::{NodeId, ReadError, StateReader};
 use reads::queries::unreadable;
 use tokio::time::Instant;
 
 use super::grow::came_late;
 use super::{Router, unavailable};
 use crate::config::CreatedTenant;
-use crate::members::refused;
+use crate::members::{Layout, refused};
 
 /// The name of the document.
 const NAME: &str = "tenants";
@@ -42,6 +43,9 @@ impl CreatedTenants {
     }
 }
 
+/// Gives the name of each created tenant with the layout that it had when it was last awake. It wakes none.
+pub type CreatedLayouts = Box<dyn Fn() -> Vec<(String, Arc<Layout>)> + Send + Sync>;
+
 fn not_possible(why: String) -> Failure {
     refused("OPERATION_NOT_POSSIBLE", why)
 }
@@ -54,6 +58,25 @@ impl Router {
             return Err(unavailable("this node is behind; ask another one"));
         }
         Ok(CreatedTenants::read(&first.reader, 0).map_err(unreadable)?.unwrap_or_default())
+    }
+
+    /// Names a partition of a created tenant that lives on a node, and has no majority of nodes that work.
+    pub(super) fn check_created(
+        &self,
+        node: NodeId,
+        works: impl Fn(NodeId) -> bool,
+    ) -> Result<(), String> {
+        for (name, layout) in self.created_layouts.get().into_iter().flat_map(|all| all()) {
+            let mut sets = layout.voter_sets_of(node).into_iter();
+            if let Some(set) =
+                sets.find(|it| 2 * it.iter().filter(|it| works(**it)).count() <= it.len())
+            {
+                return Err(format!(
+                    "in the tenant `{name}`, a partition lives on the nodes {set:?}, and would have no majority; start the others first"
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// Adds a tenant to the list. Its groups are founded only by all nodes together, so all must answer.
@@ -80,7 +103,10 @@ impl Router {
         let created = self.change_tenants(|all| match all.by_name.get(name) {
             // An attempt whose answer was lost.
             Some(it) if it.root == root => Ok(()),
-            found if found.is_some() || is_configured => Err(not_possible(format!(
+            _ if is_configured => Err(not_possible(format!(
+                "the tenant `{name}` stands in the configuration; take another name"
+            ))),
+            Some(_) => Err(not_possible(format!(
                 "the tenant `{name}` exists; take another name. If its root token is lost, `quorate tenant renew` makes another"
             ))),
             _ if all.by_name.len() >= TENANTS_MAX => {

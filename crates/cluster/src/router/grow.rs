@@ -197,7 +197,7 @@ impl Router {
             {
                 let why = actors::text_of(&failure);
                 if why != said && well_at.elapsed() > WARN_AFTER && !came_late(&failure) {
-                    tracing::warn!(event = "layout_waits", why);
+                    tracing::warn!(event = "layout_waits", tenant = self.config.source.tenant, why);
                     said = why;
                 }
                 sleep(FAILURE_PAUSE).await;
@@ -274,7 +274,11 @@ impl Router {
             self.ask_partition(partition, Ask::Growth(GrowthChange::Counts(Vec::new()))).await
         {
             if Instant::now() > until {
-                return Err(failure);
+                let (layout, why) = (self.groups.layout(), actors::text_of(&failure));
+                let nodes = &layout.of(partition).now;
+                return Err(unavailable(format!(
+                    "partition {partition} on the nodes {nodes:?}: {why}"
+                )));
             }
             sleep(PAUSE).await;
         }

@@ -125,7 +125,8 @@ impl Router {
             it.check_drain(|it| it.reached().collect()).await.map_err(|why| it.in_tenant(&why))
         });
         let (own, others) = join(self.check_drain(Accounts::undrained), try_join_all(others)).await;
-        own.and(others).map_err(not_possible)?;
+        let created = self.check_created(node, |it| self.accounts.reaches(it));
+        own.and(others).and(created).map_err(not_possible)?;
         self.accounts.placement.set_drained(true);
         tracing::info!(event = "node_drained");
         let still_leads = |it: &Arc<Self>| it.leads_any() && !it.accounts.undrained().is_empty();

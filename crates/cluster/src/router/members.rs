@@ -179,6 +179,9 @@ impl Router {
             .iter()
             .map(async |it| it.check_majority(&next).await.map_err(|why| it.in_tenant(&why)));
         try_join_all(checks).await.map_err(at_risk)?;
+        if let Some(node) = change.leaves {
+            self.check_created(node, |it| self.accounts.votes(it)).map_err(at_risk)?;
+        }
         // If another change came between, this fails. The next attempt then sees that change.
         let written = copy_roster(group, &committed, &next).await;
         written.map_err(|message| Failure::Unavailable { message })?;

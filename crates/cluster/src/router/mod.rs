@@ -24,7 +24,7 @@ mod status;
 mod storage;
 
 pub use changes::Looks;
-pub use created::CreatedTenants;
+pub use created::{CreatedLayouts, CreatedTenants};
 pub use cut::{LogCut, Source, cut, cut_of_logs, unavailable};
 pub use follow_roster::{CreatedAreDone, follow_roster};
 pub use holders::Entries;
@@ -48,6 +48,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
 
 use crate::config::Config;
 use crate::disk::Disk;
@@ -82,6 +83,8 @@ pub struct Router {
     pub server: OnceLock<Weak<Self>>,
     /// Only the router of the server itself has it.
     pub created_are_done: OnceLock<CreatedAreDone>,
+    /// Only the router of the server itself has it.
+    pub created_layouts: OnceLock<CreatedLayouts>,
     pub pause: Arc<Pause>,
     loans: Arc<lend::Loans>,
     turn: AtomicUsize,
@@ -154,6 +157,7 @@ impl Router {
             tenants: OnceLock::new(),
             server: OnceLock::new(),
             created_are_done: OnceLock::new(),
+            created_layouts: OnceLock::new(),
             pause: Arc::default(),
             loans: Arc::default(),
             turn: AtomicUsize::new(0),
@@ -221,14 +225,25 @@ impl Router {
             }
             Ask::Mail(MailAsk::Answered { id, .. }) => partition_of("", &id.to_string(), founded),
             Ask::Mail(MailAsk::Arrive(partition, _)) => *partition,
-            Ask::Mail(MailAsk::Signal { .. }) => return self.broadcast(ask).await,
+            Ask::Mail(MailAsk::Signal { id, .. }) => {
+                return Box::pin(self.broadcast(*id, ask)).await;
+            }
         };
         Ok((partition, self.ask_partition(partition, ask).await?))
     }
 
     /// Sends a signal to every partition. Returns the answer of partition 0 once all have it.
-    async fn broadcast(&self, ask: Ask) -> Result<(Partition, Answer), Failure> {
-        let all = (0..self.newest_layout().await?.partitions()).map(Partition);
+    ///
+    /// Partition 0 remembers how many there were at the first attempt. To later ones a repeat would be news.
+    async fn broadcast(&self, id: Uuid, ask: Ask) -> Result<(Partition, Answer), Failure> {
+        let now = self.newest_layout().await?.partitions().to_be_bytes();
+        let id = Uuid::new_v5(&id, b"partitions");
+        let note = Ask::Mail(MailAsk::Answered { id, digest: id, reply: Some(now.into()) });
+        let AnswerBody::Answered(first) = self.ask_partition(Partition(0), note).await?.body else {
+            return Err(unavailable("partition 0 has not noted the signal"));
+        };
+        let count = u16::from_be_bytes(first.and_then(|it| it.try_into().ok()).unwrap_or(now));
+        let all = (0..count).map(Partition);
         let answers = try_join_all(all.map(|it| self.ask_partition(it, ask.clone()))).await?;
         Ok((Partition(0), answers.into_iter().next().expect("there is a partition 0")))
     }

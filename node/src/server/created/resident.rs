@@ -16,7 +16,7 @@ use api::access::{Door, Keeper};
 use cluster::config::{Config, CreatedTenant};
 use cluster::exit_error::Coded;
 use cluster::healing::{HealingAttempts, heal};
-use cluster::members::Roster;
+use cluster::members::{Layout, Roster};
 use cluster::peer::PeerService;
 use cluster::raft::Voter;
 use cluster::router::{Router, Source, unavailable};
@@ -27,6 +27,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use crate::backup::BackupFigures;
 use crate::server::admin;
 use crate::server::port::Answer;
 use crate::server::tenant::{self, Greeting, Running, Tasks};
@@ -49,6 +50,7 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
 /// What all created tenants of a node share.
 pub(super) struct Host {
     pub(super) server: Arc<Router>,
+    pub(super) backups: BackupFigures,
     pub(super) door: Arc<Door>,
     pub(super) tls: Option<Arc<Tls>>,
     pub(super) fatal: FatalHook,
@@ -75,6 +77,8 @@ struct State {
     peers: Option<PeerService>,
     /// The members and the number of replicas with which its groups were last in line.
     settled: Option<(Arc<Roster>, u8)>,
+    /// Where its partitions lived when it was last awake.
+    layout: Option<Arc<Layout>>,
 }
 
 /// What serves the clients of a tenant.
@@ -140,6 +144,10 @@ impl Resident {
 
     pub(super) fn is_settled(&self, roster: &Roster, replicas: u8) -> bool {
         self.state().settled.as_ref().is_some_and(|it| *it.0 == *roster && it.1 == replicas)
+    }
+
+    pub(super) fn layout(&self) -> Option<Arc<Layout>> {
+        self.state().layout.clone()
     }
 
     pub(super) fn peers(&self, is_quiet: bool) -> Option<PeerService> {
@@ -277,7 +285,8 @@ impl Resident {
         let (serves, accounts) = (running.readiness.serves(), &running.router.accounts);
         accounts.is_ready.get_or_init(|| Box::new(move || *serves.borrow()));
         accounts.damages.get_or_init(|| vec![running.store.damage().clone()]);
-        let backups = crate::backup::run([running.source()].into(), running.backups.clone());
+        let figures = running.backups.of_created(&self.tenant.name, &self.host.backups);
+        let backups = crate::backup::run([running.source()].into(), figures);
         tasks
             .serving
             .spawn(tasks.stop_serving.clone().run_until_cancelled_owned(backups).map(drop));
@@ -300,6 +309,7 @@ impl Resident {
         let mut busy_at = accounts.clock.now().0;
         loop {
             sleep(PAUSE.0).await;
+            self.state().layout = Some(router.groups.layout());
             let (roster, replicas) = (router.links.members.roster(), router.replicas());
             if router.follows(&roster) && !router.is_moving() {
                 self.state().settled = Some((roster.clone(), replicas));
