@@ -31,6 +31,14 @@ use cluster::exit_error::Coded;
 /// Longest wait for the last lines before the process ends.
 const LAST_LINES_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// These modules of openraft log an error for a call that meets a stopped group or a new leader. That happens
+/// whenever a tenant falls asleep or a replica moves, and the caller gets the error too.
+const ROUTINE: [&str; 3] = [
+    "openraft::raft::raft_inner",
+    "openraft::raft::api::management",
+    "openraft::core::heartbeat::worker",
+];
+
 /// The waiting lines of this process. A process has one log.
 static LINES: LazyLock<Lines> = LazyLock::new(Lines::default);
 
@@ -125,16 +133,20 @@ fn start(
         .map_err(|error| Coded::unavailable("RUNTIME", format!("no thread for the log: {error}")))
 }
 
-/// Passes everything on, except the warnings and errors of openraft once the node stops.
+/// Passes everything on, except the warnings and errors of openraft once the node stops, and [`ROUTINE`] ones.
 fn raft_until_the_end<S: Subscriber>() -> impl Layer<S> {
     let is_raft = |of: &Metadata<'_>| {
         *of.level() <= tracing::Level::WARN && of.target().starts_with("openraft")
     };
-    dynamic_filter_fn(move |of, _| !is_raft(of) || !STOPS.load(Ordering::Relaxed))
-        .with_callsite_filter(move |of| match is_raft(of) {
-            true => Interest::sometimes(),
-            false => Interest::always(),
-        })
+    let is_routine =
+        |of: &Metadata<'_>| *of.level() == tracing::Level::ERROR && ROUTINE.contains(&of.target());
+    dynamic_filter_fn(move |of, _| {
+        !is_raft(of) || !(is_routine(of) || STOPS.load(Ordering::Relaxed))
+    })
+    .with_callsite_filter(move |of| match is_raft(of) {
+        true => Interest::sometimes(),
+        false => Interest::always(),
+    })
 }
 
 /// Logs each panic with its place. A panic ends only one task.

@@ -295,10 +295,7 @@ impl Contents {
         let name = serde_json::to_vec(&(&kept.chain, &position)).expect("these are plain data");
         (manifest.id, manifest.taken_at) = (Uuid::new_v5(&Uuid::nil(), &name), time(at_ms));
         let (id, at) = (&kept.id, &manifest.taken_at);
-        let mut notes = vec![format!(
-            "it is backup {id} and {} segment(s) of the log; give all nodes --until {at}",
-            log.len()
-        )];
+        let mut notes = vec![format!("it is backup {id} and {} segment(s) of the log", log.len())];
         for tenant in &mut manifest.tenants {
             tenant.indexes = position[&tenant.name].iter().map(|it| it.index).collect();
             let name = format!("the last indexes {}", tenant.name);

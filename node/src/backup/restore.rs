@@ -71,16 +71,11 @@ pub(crate) async fn restore(
     }
     finish(data).map_err(unwritable)?;
 
-    let last = created
-        .iter()
-        .filter_map(|it| it.1.manifest.taken_at.parse::<jiff::Timestamp>().ok())
-        .max();
-    if let Some(last) =
-        last.filter(|it| !is_single && Some(*it) > point.manifest.taken_at.parse().ok())
-    {
-        point
-            .notes
-            .push(format!("the created tenants go further; give all nodes --until {last} instead"));
+    // The logs of created tenants may go further than that of the server.
+    let times = created.iter().map(|it| &it.1).chain([&point]).map(|it| &it.manifest.taken_at);
+    let last = times.max_by_key(|it| it.parse::<jiff::Timestamp>().ok());
+    if let Some(last) = last.filter(|_| !is_single).cloned() {
+        point.notes.insert(0, format!("give all nodes --until {last}"));
     }
     let Point { manifest, mut notes, .. } = point;
     let (generation, backup) = (config.cluster.generation, manifest.summary());
