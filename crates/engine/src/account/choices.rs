@@ -43,28 +43,26 @@ pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
     names
 }
 
-/// True if lines that led to a visit have chosen again and left it out, as they would have at first for the
-/// request as it is now. Then the file itself says who decides. `names` have outdated the visit. Decisions and
-/// flags don't count, because lines that only spare somebody a second round say nothing about a new value.
-pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, names: &BTreeSet<Arc<str>>) -> bool {
+/// True if the file itself says who decides about the new value of a variable: the lines that led to a visit have
+/// chosen again and left it out, lines have read the variable since, and a new request would leave it out too.
+/// Decisions and flags count as they were, because lines that spare somebody a second round say nothing about a value.
+pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, name: &Arc<str>) -> bool {
     let (state, definition, visit) = (ctx.state(), ctx.model.definition(), spot.visit(ctx.state()));
     let leads_there = |flows: &[FlowIndex]| {
         let from = Vec::from_iter(flows.iter().map(|it| Point::In(definition.flow(*it).target)));
         way::still_to_come(definition, &from).contains(&visit.element)
     };
-    let newest = |element: ElementIndex| {
-        let mut way = state.way().into_iter().rev().map(|(branch, index)| Spot { branch, index });
-        let found = way.find(|it| {
-            let other = it.visit(state);
-            other.element == element
-                && other.decision.is_some()
-                && !state.is_of_another_run(it.branch, spot.branch)
-        });
-        found.map(|it| it.visit(state)).filter(|it| it.gave > visit.gave)?.decision.as_ref()
-    };
+    let way = state.way().into_iter().filter(|it| !state.is_of_another_run(it.0, spot.branch));
+    let since = way.map(|(branch, index)| Spot { branch, index }.visit(state));
+    let choices = since.filter(|it| it.gave > visit.gave);
+    let choices =
+        Vec::from_iter(choices.filter_map(|it| Some((it.element, it.decision.as_ref()?))));
+    let now = |name: &str| state.variable(spot.branch, name).cloned().unwrap_or(Value::Null);
     let has_turned = |first: &Visit| {
-        let (old, new) = (first.decision.as_ref()?, newest(first.element)?);
-        if !leads_there(&old.flows) || leads_there(&new.flows) {
+        let old = first.decision.as_ref()?;
+        let again = &choices[choices.iter().rposition(|it| it.0 == first.element)?..];
+        let is_read = again.iter().any(|it| it.1.inputs.contains_key(name));
+        if !is_read || !leads_there(&old.flows) || leads_there(&again[0].1.flows) {
             return None;
         }
         // A choice has only the inputs that were set, of the lines that it has tried.
@@ -72,14 +70,11 @@ pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, names: &BTreeSet<Arc<st
         inputs.extend(old.inputs.clone());
         for it in rests::changed(state, spot.branch, first.gave, 0) {
             let mut results = definition.elements.iter().flat_map(model::results);
-            let is_of_request = names.contains(&it.name)
-                || (it.is_by_initiator && !results.any(|result| *result == *it.name));
-            let value = match is_of_request {
-                true => new.inputs.get(&it.name).or(state.variable(spot.branch, &it.name)),
-                false => old.inputs.get(&it.name).or(it.old()),
-            };
-            inputs.insert(it.name.clone(), value.cloned().unwrap_or(Value::Null));
+            let is_entered = it.is_by_initiator && !results.any(|result| *result == *it.name);
+            let then = old.inputs.get(&it.name).or(it.old()).cloned().unwrap_or(Value::Null);
+            inputs.insert(it.name.clone(), if is_entered { now(&it.name) } else { then });
         }
+        inputs.insert(name.clone(), now(name));
         let at_first = route::choose(ctx, spot.branch, first.element, &inputs).ok()??;
         Some(!leads_there(&at_first.flows))
     };

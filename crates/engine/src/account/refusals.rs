@@ -184,7 +184,7 @@ fn carried_from(ctx: &Ctx<'_>, branch: LocalId, at: Point) -> impl Iterator<Item
 }
 
 /// True if a token needs no valid decision of a node, because it carries a refusal. A way back is not free
-/// where it pays or repeats ordinary work, unless that node can still be asked before the one that has refused.
+/// where it pays or repeats ordinary work, unless that node is still to come before the one that has refused.
 pub(crate) fn is_free_of(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: ElementIndex) -> bool {
     let (definition, source) = (ctx.model.definition(), ctx.element(at.element()));
     let start = ctx.state().branch(Instance::ROOT_BRANCH).path.first();
@@ -192,9 +192,14 @@ pub(crate) fn is_free_of(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: Elemen
     let needs_node = |refused: ElementIndex| {
         let ahead = |wall| can_reach(definition, [at], wall);
         let is_ordinary = || can_reach(definition, start, Some(refused)).contains(&at);
-        (source.extras().pays == Some(true) || (way::goes_out(&source.kind) && is_ordinary()))
+        let is_asked_first = || {
+            node != at.element()
+                && ahead(Some(refused)).contains(&Point::In(node))
+                && way::still_to_come(definition, &[at]).contains(&node)
+        };
+        source.extras().pays.unwrap_or_else(|| way::goes_out(&source.kind) && is_ordinary())
             && ahead(None).contains(&Point::In(refused))
-            && (node == at.element() || !ahead(Some(refused)).contains(&Point::In(node)))
+            && !is_asked_first()
     };
     carried_from(ctx, branch, at).any(|refused| !needs_node(refused))
 }

@@ -447,8 +447,12 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         let counts = |name: &str| {
             ctx.model.is_main(visit.element) || locals::is_guarded_behind(ctx, visit.element, name)
         };
-        names.retain(|name| counts(name) && !is_set_anew(ctx, spot, name));
-        if !names.is_empty() && !choices::is_left_out_now(ctx, spot, &names) {
+        names.retain(|name| {
+            counts(name)
+                && !is_set_anew(ctx, spot, name)
+                && !choices::is_left_out_now(ctx, spot, name)
+        });
+        if !names.is_empty() {
             let people = visit.done.iter().flat_map(|it| it.handlers.clone()).collect();
             let names = names.iter().map(ToString::to_string).collect();
             found.push(Entry {

@@ -17,6 +17,14 @@ fn state_after(process: &str, acts: &str) -> String {
     family.state()
 }
 
+/// Finance may be asked before or after the CFO.
+fn state_once_finance_agrees(process: &str, acts: &str) -> String {
+    match state_after(process, acts) {
+        state if state == "f" => state_after(process, &format!("{acts}; complete f user=fin")),
+        state => state,
+    }
+}
+
 /// Finance decides at `f`, and its reject leads back to the draft.
 fn with_draft(between: &str) -> String {
     format!(
@@ -45,31 +53,56 @@ fn lines_that_spare_somebody_a_second_round_do_not_approve_a_new_amount() {
     ] {
         let process = with_draft(&format!("xor x -> a [= {line}], f default\n{CFO} -> f"));
         let first = format!("complete d user=ines; complete a user=cfo{flag}");
-        let mut family = Family::start(&process, IDLE);
-        family.caller(&format!("{first}; {RAISED}"));
-        if family.state() == "f" {
-            family.caller("complete f user=fin");
+        assert_eq!(
+            state_once_finance_agrees(&process, &format!("{first}; {RAISED}")),
+            "a",
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn a_flag_that_is_guarded_or_entered_does_not_approve_a_new_amount() {
+    for line in ["seen", "seen or amount = 0"] {
+        let lines = format!("xor x -> f [= {line}], a default\nuser a who=cfo +guarded=* -> f");
+        let acts = "complete d user=ines $seen=false; complete a user=cfo; \
+            complete f user=fin decision=reject $seen=true; complete d user=ines $amount=90000";
+        assert_eq!(state_once_finance_agrees(&with_draft(&lines), acts), "a", "{line}");
+    }
+    let lines = format!("xor x -> f [= seen = true], a default\n{CFO} -> f");
+    let acts = format!("complete d user=ines; complete a user=cfo; {RAISED} $seen=true");
+    assert_eq!(state_once_finance_agrees(&with_draft(&lines), &acts), "a");
+}
+
+#[test]
+fn a_tier_that_the_new_amount_does_not_reach_is_not_asked_again() {
+    let lowered = "complete d user=ines; complete a user=cfo; complete f user=fin decision=reject; \
+        complete d user=ines $amount=40";
+    for line in ["amount > 50", "amount > 50 and decisions.a != \"approve\""] {
+        let process = with_draft(&format!("xor x -> a [= {line}], f default\n{CFO} -> f"));
+        for (last, wanted) in [("", "pay"), (" $amount=30", "pay"), (" $amount=90000", "a")] {
+            let acts = format!("{lowered}; complete f user=fin{last}");
+            assert_eq!(state_after(&process, &acts), wanted, "{line}{last}");
         }
-        assert_eq!(family.state(), "a", "{line}");
     }
 }
 
 #[test]
-fn a_tier_that_the_new_request_does_not_reach_is_not_asked_again() {
-    let tiers = "xor x -> a [= amount > 50], b default\nuser a who=cfo +guarded=amount,iban -> f
-        user b who=bob +guarded=amount -> f";
-    let lowered = "complete d user=ines $iban=1; complete a user=cfo; complete f user=fin decision=reject; \
-        complete d user=ines $amount=40 $iban=2; complete b user=bob";
-    for (last, wanted) in [("", "pay"), (" $amount=30", "b"), (" $amount=60", "a")] {
-        let acts = format!("{lowered}; complete f user=fin{last}");
-        assert_eq!(state_after(&with_draft(tiers), &acts), wanted, "{last}");
-    }
+fn the_tiers_may_be_lines_of_the_draft_itself() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> a [= amount > 5000], f default\n{CFO} -> f
+        user f assignee=fin -> y\nxor y -> d {REJECTED}, pay default\n{PAY}"
+    );
+    let acts = "complete d user=ines $amount=90000; complete a user=cfo; \
+        complete f user=fin decision=reject; complete d user=ines $amount=100; complete f user=fin";
+    assert_eq!(state_after(&process, acts), "pay");
 }
 
 #[test]
-fn a_request_of_another_kind_goes_to_the_people_of_that_kind() {
+fn a_request_of_another_kind_goes_to_the_tiers_of_that_kind() {
     let kinds = format!(
-        "xor x -> b [= kind = 2], a default\n{CFO} -> f\nuser b who=bob +guarded=amount -> f"
+        "xor x -> t [= kind = 2], a default\n{CFO} -> f
+        xor t -> b [= amount > 50], f default\nuser b who=bob +guarded=amount -> f"
     );
     let acts = format!(
         "complete d user=ines $kind=1; complete a user=cfo; {RAISED} $kind=2; \
@@ -109,6 +142,21 @@ fn a_payment_on_the_way_back_does_not_go_out_with_another_amount() {
         family.caller("complete d user=ines");
         assert_eq!(family.state(), back);
     }
+}
+
+#[test]
+fn a_later_line_back_to_the_guard_frees_no_payment() {
+    let node = format!("job c -> l\nuser l assignee=lea -> z\nxor z -> a {REJECTED}, f default");
+    let mut family = Family::start(&confirmed(&node, "c"), IDLE);
+    let acts = format!("complete a user=cfo; complete-job c; complete l user=lea; {RAISED}");
+    says(&family.caller(&acts), "! FIELD_NOT_ALLOWED");
+}
+
+#[test]
+fn work_that_says_that_it_does_not_pay_holds_no_correction_up() {
+    let mail = "<serviceTask id='c' quorate:jobType='c' quorate:pays='false'/>\nflow c -> f";
+    let acts = format!("complete a user=cfo; complete-job c; {RAISED}; complete-job c");
+    assert_eq!(state_after(&confirmed(mail, "c"), &acts), "a");
 }
 
 #[test]
