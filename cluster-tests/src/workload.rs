@@ -132,16 +132,16 @@ impl Worker {
             return self.decide(task.key, ann, "approve").await;
         }
         if self.random.random_ratio(1, 10) {
-            self.complete(task.key, v1::Operator::new("mallory", &[])).await;
+            self.complete(&task, v1::Operator::new("mallory", &[])).await;
         }
         if task.assignee.is_none() && self.random.random_ratio(1, 2) {
             let op = Op::ClaimTask { task: task.key, user: user.clone() };
             self.command(op, claim(task.key, ann.clone())).await;
         }
-        self.complete(task.key, ann.clone()).await;
+        self.complete(&task, ann.clone()).await;
         if self.random.random_ratio(1, 10) {
             let late = v1::Operator { user: format!("{user}-late"), ..ann };
-            self.complete(task.key, late).await;
+            self.complete(&task, late).await;
         }
     }
 
@@ -201,8 +201,10 @@ impl Worker {
         }
     }
 
-    async fn complete(&mut self, task: i64, operator: v1::Operator) {
-        let decision = if self.random.random_ratio(2, 3) { "approve" } else { "reject" };
+    /// Rejects only a review. Lines read that, and the checker knows no other way for a reject to end an instance.
+    async fn complete(&mut self, task: &v1::Task, operator: v1::Operator) {
+        let rejects = task.node == "review" && self.random.random_ratio(1, 3);
+        let (task, decision) = (task.key, if rejects { "reject" } else { "approve" });
         let op =
             Op::CompleteTask { task, user: operator.user.clone(), decision: decision.to_owned() };
         let mut complete = completion(task, operator);
