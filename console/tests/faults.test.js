@@ -1,6 +1,7 @@
 // The console while servers die, and on a server at which people sign in.
 
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, test } from 'node:test';
 import { cluster, companyFile, end, isAccessible, sees, until } from './world.js';
 
@@ -9,14 +10,18 @@ after(end);
 const button = (within, name) => within.getByRole('button', { name });
 const variables = { kind: 'annual', begins: '2027-03-01', days: 4 };
 
+// Leaders move in a new cluster and after a kill. A call that meets a move is repeated, as any client must.
 async function fill(server) {
-  await server.call('POST', '/v1/directory', companyFile('people.json'));
-  await server.deploy(companyFile('time-off.bpmn'));
-  return server.post('/v1/instances', { definition_key: 'time-off', initiator: 'ines', variables });
+  const start = { definition_key: 'time-off', initiator: 'ines', variables, request_id: randomUUID() };
+  await until('the people', () => server.call('POST', '/v1/directory', companyFile('people.json')));
+  await until('the process', () => server.deploy(companyFile('time-off.bpmn')));
+  return until('the request', () => server.post('/v1/instances', start));
 }
 
-const completions = async (server, key) =>
-  (await server.get(`/v1/instances/${key}/trace`)).entries.filter(it => it.kind === 'task.completed');
+async function completions(server, key) {
+  const { entries } = await until('the trace', () => server.get(`/v1/instances/${key}/trace`));
+  return entries.filter(it => it.kind === 'task.completed');
+}
 
 test('while the server is away the page stays, and a decision counts once it is back', async t => {
   const [server] = await cluster(1);
@@ -56,8 +61,9 @@ test('a decision counts once though its leader is killed and its answer is lost'
   });
   await button(page, 'Approve').click();
   await sees(page, 'You’re all caught up');
-  assert(ids.length > 1 && new Set(ids).size === 1);
+  assert(ids.length > 1 && new Set(ids).size === 1, `sent under the ids ${ids}`);
   assert.equal((await completions(own, instance_key)).length, 1);
+  await page.unrouteAll({ behavior: 'wait' });
   await Promise.all(nodes.map(it => it.kill()));
 });
 

@@ -28,7 +28,7 @@ const UNWANTED = `WebUIOmniboxPopup WebUIOmniboxAimPopup AvoidUnnecessaryBeforeU
   TcpPortRandomizationWin OptimizationHints NetworkTimeServiceQuerying AimEnabled PreconnectToSearch
   msForceBrowserSignIn msEdgeUpdateLaunchServicesPreferredVersion`;
 
-const [children, folders] = [new Set(), []];
+const [children, folders, ports] = [new Set(), [], new Set()];
 let browser;
 
 /** Ends the browser and all servers. */
@@ -61,6 +61,9 @@ function freePort() {
     const port = randomInt(10_000, 32_000);
     // `quorate dev` also takes the second port above.
     for (const one of [port, port + 2]) {
+      // A node that is yet to start, or is down, does not hold its ports.
+      if (ports.has(one)) return null;
+      ports.add(one);
       const held = createServer().listen(one, '127.0.0.1');
       await once(held, 'listening');
       await once(held.close(), 'close');
