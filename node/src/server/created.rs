@@ -167,11 +167,8 @@ impl Created {
         }
     }
 
-    fn layouts(&self) -> Vec<(String, Arc<Layout>)> {
-        self.residents()
-            .iter()
-            .filter_map(|(name, it)| Some((name.clone(), it.layout()?)))
-            .collect()
+    fn layouts(&self) -> Vec<(String, Option<Arc<Layout>>)> {
+        self.residents().iter().map(|(name, it)| (name.clone(), it.layout())).collect()
     }
 
     fn residents(&self) -> RwLockReadGuard<'_, BTreeMap<String, Arc<Resident>>> {

@@ -27,7 +27,7 @@ use tokio::time::{Instant, sleep};
 pub use self::attempts::HealingAttempts;
 use self::fetch::{Giving, RowsAsk};
 use crate::config::Config;
-use crate::members::Layout;
+use crate::members::{Layout, is_majority};
 use crate::peer::{Call, Kind, Link, Links};
 use crate::raft::{Groups, Voter, on_disk};
 
@@ -257,7 +257,7 @@ impl Healing {
         [Part::Joins, Part::Leaves].into_iter().all(|left_out| {
             let mut voters = roster.ids();
             voters.retain(|it| roster.part_of(*it) != Some(left_out));
-            2 * voters.iter().filter(|it| is_among(**it)).count() > voters.len()
+            is_majority(&voters, &is_among)
         })
     }
 
@@ -272,9 +272,7 @@ impl Healing {
         let sets = layouts
             .max_by_key(|it| it.revision)
             .map(|it| it.voter_sets_of(self.links.members.node));
-        sets.iter()
-            .flatten()
-            .all(|set| 2 * set.iter().filter(|it| is_among(**it)).count() > set.len())
+        sets.iter().flatten().all(|set| is_majority(set, &is_among))
     }
 
     fn health(&self) -> Health {

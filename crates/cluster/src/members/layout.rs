@@ -12,6 +12,14 @@ use serde::{Deserialize, Serialize};
 /// Some nodes. None at all stands for all members, whoever they are at the time.
 pub type Nodes = BTreeSet<NodeId>;
 
+/// True if more than half of these nodes count.
+pub fn is_majority<'a>(
+    nodes: impl IntoIterator<Item = &'a NodeId>,
+    counts: impl Fn(NodeId) -> bool,
+) -> bool {
+    nodes.into_iter().map(|it| if counts(*it) { 1 } else { -1 }).sum::<i32>() > 0
+}
+
 /// The partitions of a tenant and their nodes, at one time. It is stored and sent as JSON.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

@@ -12,7 +12,7 @@ mod plan;
 mod roster;
 mod tenants;
 
-pub use layout::{Layout, Nodes, Seats};
+pub use layout::{Layout, Nodes, Seats, is_majority};
 pub use next_step::{next_step, with_voters};
 pub use plan::Circumstances;
 pub use roster::{Change, Roster, refused, revision_of};

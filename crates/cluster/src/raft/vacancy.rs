@@ -19,6 +19,7 @@ use raft_store::{Harm, NodeId, TypeConfig, Vote};
 use super::founding::Founding;
 use super::group::Group;
 use crate::codec;
+use crate::members::is_majority;
 use crate::peer::{Guests, Kind};
 
 /// A leader that has missed fewer heartbeats is not gone. It may be connecting again.
@@ -78,8 +79,7 @@ async fn stand(node: &Founding, group: &Group, old: Vote, timeout: Duration) {
     let mut agreed: BTreeSet<NodeId> = join_all(asked).await.into_iter().flatten().collect();
     agreed.insert(own);
     // While the members change, there are two sets of voters.
-    let is_majority = |set: &BTreeSet<NodeId>| 2 * set.intersection(&agreed).count() > set.len();
-    if members.get_joint_config().iter().all(is_majority) {
+    if members.get_joint_config().iter().all(|set| is_majority(set, |it| agreed.contains(&it))) {
         let leader = old.leader_id.node_id;
         tracing::info!(event = "leader_gone", partition = group.partition.0, leader);
         // Only the election of a handover need not wait for the old lease. Nothing happens if the vote has

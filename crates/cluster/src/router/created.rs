@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use super::grow::came_late;
 use super::{Router, unavailable};
 use crate::config::CreatedTenant;
-use crate::members::{Layout, refused};
+use crate::members::{Layout, is_majority, refused};
 
 /// The name of the document.
 const NAME: &str = "tenants";
@@ -43,11 +43,31 @@ impl CreatedTenants {
     }
 }
 
-/// Gives the name of each created tenant with the layout that it had when it was last awake. It wakes none.
-pub type CreatedLayouts = Box<dyn Fn() -> Vec<(String, Arc<Layout>)> + Send + Sync>;
+/// Gives the name of each created tenant with the layout that it had when it was last awake, if it has been
+/// since this node started. It wakes none.
+pub type CreatedLayouts = Box<dyn Fn() -> Vec<(String, Option<Arc<Layout>>)> + Send + Sync>;
 
 fn not_possible(why: String) -> Failure {
     refused("OPERATION_NOT_POSSIBLE", why)
+}
+
+/// Names a partition that lives on a node, and has no majority of nodes that work. Without a layout, a partition may
+/// live on any of the voters, so all others must work.
+fn check_without(
+    node: NodeId,
+    layout: Option<&Layout>,
+    voters: &[NodeId],
+    works: impl Fn(NodeId) -> bool,
+) -> Result<(), String> {
+    let why = match layout {
+        Some(layout) => layout.voter_sets_of(node).iter().find(|it| !is_majority(*it, &works)).map(|set| {
+            format!("a partition lives on the nodes {set:?}, and would have no majority; start the others first")
+        }),
+        None => voters.iter().find(|it| **it != node && !works(**it)).map(|other| {
+            format!("a partition may need node {other}, which does not work; start it, or ask again when the tenant has woken")
+        }),
+    };
+    why.map_or(Ok(()), Err)
 }
 
 impl Router {
@@ -60,23 +80,18 @@ impl Router {
         Ok(CreatedTenants::read(&first.reader, 0).map_err(unreadable)?.unwrap_or_default())
     }
 
-    /// Names a partition of a created tenant that lives on a node, and has no majority of nodes that work.
+    /// Says why a created tenant can't do without a node.
     pub(super) fn check_created(
         &self,
         node: NodeId,
         works: impl Fn(NodeId) -> bool,
     ) -> Result<(), String> {
-        for (name, layout) in self.created_layouts.get().into_iter().flat_map(|all| all()) {
-            let mut sets = layout.voter_sets_of(node).into_iter();
-            if let Some(set) =
-                sets.find(|it| 2 * it.iter().filter(|it| works(**it)).count() <= it.len())
-            {
-                return Err(format!(
-                    "in the tenant `{name}`, a partition lives on the nodes {set:?}, and would have no majority; start the others first"
-                ));
-            }
-        }
-        Ok(())
+        let voters = self.links.members.roster().voters();
+        let mut all = self.created_layouts.get().into_iter().flat_map(|all| all());
+        all.try_for_each(|(name, layout)| {
+            check_without(node, layout.as_deref(), &voters, &works)
+                .map_err(|why| format!("in the tenant `{name}`, {why}"))
+        })
     }
 
     /// Adds a tenant to the list. Its groups are founded only by all nodes together, so all must answer.
@@ -165,5 +180,24 @@ impl Router {
                 _ => {}
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::members::Seats;
+
+    #[test]
+    fn a_tenant_that_has_not_woken_may_need_any_node() {
+        let seats = vec![Seats { now: [1, 2, 3].into(), next: None }];
+        let layout = Layout { seats, ..Layout::default() };
+        let allows = |layout, stopped: &[NodeId]| {
+            check_without(1, layout, &[1, 2, 3, 4, 5], |it| !stopped.contains(&it)).is_ok()
+        };
+        assert!(allows(Some(&layout), &[1, 4]));
+        assert!(!allows(Some(&layout), &[1, 2]));
+        assert!(allows(None, &[1]));
+        assert!(!allows(None, &[1, 4]));
     }
 }

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use super::{Attempt, Router};
-use crate::members::Nodes;
+use crate::members::{Nodes, is_majority};
 use crate::node_reports::Accounts;
 use crate::peer::Kind;
 use crate::raft::{self, BEHIND_MAX, Group};
@@ -147,9 +147,7 @@ impl Router {
         );
         self.accounts.exchange().await;
         let (node, layout) = (self.config.node.id, self.groups.layout());
-        let goes_on = |set: &Nodes| {
-            2 * set.iter().filter(|it| self.accounts.reaches(**it)).count() > set.len()
-        };
+        let goes_on = |set: &Nodes| is_majority(set, |it| self.accounts.reaches(it));
         if !self.is_majority(self.accounts.reached().count())
             || !layout.voter_sets_of(node).iter().all(goes_on)
         {

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::Router;
 use super::follow_roster::copy_roster;
-use crate::members::{Change, Nodes, Roster, refused, revision_of};
+use crate::members::{Change, Nodes, Roster, is_majority, refused, revision_of};
 use crate::peer::{Kind, Link};
 
 /// Pause between two looks at a change that is under way.
@@ -215,9 +215,7 @@ impl Router {
         }
         let layout = self.groups.layout();
         let leaving = next.ids().into_iter().filter(|it| !goal.contains(it));
-        let is_stuck = |set: &Nodes| {
-            2 * set.iter().filter(|it| self.accounts.votes(**it)).count() <= set.len()
-        };
+        let is_stuck = |set: &Nodes| !is_majority(set, |it| self.accounts.votes(it));
         if let Some(set) = leaving.flat_map(|it| layout.voter_sets_of(it)).find(is_stuck) {
             return Err(format!(
                 "a partition lives on the nodes {set:?}, and too few of them work to move it; start them first"
@@ -228,7 +226,7 @@ impl Router {
         // A new node follows no leader while it and the silent ones would be a majority.
         let joins = goal.iter().any(|it| next.part_of(*it) == Some(Part::Joins));
         let would_wait = joins && !missing.is_empty() && 2 * (missing.len() + 1) > goal.len();
-        if 2 * missing.len() < goal.len() && !would_wait {
+        if is_majority(&goal, works) && !would_wait {
             return Ok(());
         }
         Err(format!(

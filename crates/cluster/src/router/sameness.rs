@@ -15,6 +15,7 @@ use raft_store::NodeId;
 
 use super::Router;
 use crate::codec;
+use crate::members::is_majority;
 use crate::peer::Kind;
 use crate::raft::{Checksums, Group};
 
@@ -36,10 +37,9 @@ pub async fn run(router: Arc<Router>) {
 /// True if a majority had the rows of this replica, when they were last compared.
 pub(super) fn is_agreed(router: &Router, group: &Group) -> bool {
     let (voters, found) = (group.nodes().1, group.findings.found());
-    let agrees = |it: &&NodeId| {
-        **it == router.config.node.id || found.compared.get(it).is_some_and(|it| it.1)
-    };
-    !found.is_disputed && 2 * voters.iter().filter(agrees).count() > voters.len()
+    let agrees =
+        |it: NodeId| it == router.config.node.id || found.compared.get(&it).is_some_and(|it| it.1);
+    !found.is_disputed && is_majority(&voters, agrees)
 }
 
 async fn judge(router: &Router, group: &Group, mut others: BTreeMap<NodeId, Checksums>) {
