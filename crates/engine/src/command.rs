@@ -441,7 +441,7 @@ pub enum Position {
 pub enum Resubmission {
     /// The flow passes all nodes on the way again.
     Replay,
-    /// The flow goes straight back to the person who returned it, if no guarded variable changed.
+    /// The flow goes straight back to the person who returned it, unless the way would differ now.
     StraightBack,
 }
 

@@ -285,9 +285,9 @@ fn settle(
     // Each round resolves an incident that is older than the step.
     loop {
         walk::run(ctx, effects)?;
-        account::elsewhere::take_back_jobs(ctx, before);
+        account::elsewhere::take_back_work(ctx, before);
         account::refused_ends::end_open_work(ctx);
-        account::last_check::stop_open_jobs(ctx, before);
+        account::last_check::stop_open_work(ctx, before);
         if !rules::watch(ctx, before, matches!(command, Command::Govern(_))) {
             return Ok(());
         }

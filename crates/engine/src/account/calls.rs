@@ -350,7 +350,7 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
     let ahead = super::can_reach(ctx.model.definition(), from, None).into_iter();
     let out = ahead
         .map(|it| ctx.element(it.element()))
-        .find(|it| super::goes_out(&it.kind) && !matches!(it.kind, ElementKind::CallActivity(_)));
+        .find(|it| super::has_effect(it) && !matches!(it.kind, ElementKind::CallActivity(_)));
     let refused = changed.iter().filter_map(|it| {
         let (node, why) = match out {
             Some(out) => (out.id.clone(), "a decision or a result in a calling process rests on it, and it would go out here; return to the approver to change it"),

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, Throw};
 use expr::Value;
 
-use super::{Point, calls, can_approve, can_reach, goes_out, locals, refusals, rests, way};
+use super::{
+    Point, calls, can_approve, can_reach, goes_out, has_effect, locals, refusals, rests, way,
+};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -210,7 +212,7 @@ impl LeftOut {
                 || way::fails(definition, *it)
         };
         let is_still_to_go_out = |element: &ElementIndex| {
-            goes_out(&ctx.element(*element).kind)
+            has_effect(ctx.element(*element))
                 && later.iter().all(|(_, it)| it.element != *element || it.left == 0)
         };
         let refuses = near.iter().any(is_refusal)

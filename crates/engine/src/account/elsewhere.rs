@@ -10,8 +10,8 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 
 use super::{
-    Entry, Point, called, can_approve, can_reach, goes_out, refusals, rests, still_to_come, tokens,
-    way,
+    Entry, Point, called, can_approve, can_reach, goes_out, has_effect, refusals, rests,
+    still_to_come, tokens, way,
 };
 use crate::back::rules_of;
 use crate::ctx::Ctx;
@@ -186,7 +186,7 @@ pub(super) fn unsettled(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -
     found
 }
 
-/// True for an element that sends something, or takes its own copy of variables for what is inside it.
+/// True for an element that sends or pays something, or takes its own copy of variables for what is inside it.
 pub(crate) fn may_wait(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let source = ctx.element(element);
     let has_copies = source.extras().repeat.is_some() || !source.extras().inputs.is_empty();
@@ -195,10 +195,10 @@ pub(crate) fn may_wait(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
         around.into_iter().any(|it| it == element)
     };
     let mut all = ctx.model.definition().elements.iter();
-    goes_out(&source.kind)
+    has_effect(source)
         || (has_copies
             && matches!(source.kind, ElementKind::SubProcess { .. })
-            && all.any(|it| goes_out(&it.kind) && is_inside(it)))
+            && all.any(|it| has_effect(it) && is_inside(it)))
 }
 
 /// Makes a branch wait while other tokens settle something. True if it waits.
@@ -216,9 +216,27 @@ pub(crate) fn holds_up(
     must_wait
 }
 
-/// A worker reads the variables when it takes a job. So a job that nobody has waits too, while a node has to
-/// decide again. One that was tried keeps its key unless its next attempt could see another value.
-pub(crate) fn take_back_jobs(ctx: &mut Ctx<'_>, before: &Instance) {
+/// The tasks in which a person pays, if they were open before this step.
+pub(super) fn open_payments(
+    ctx: &Ctx<'_>,
+    before: &Instance,
+) -> Vec<(LocalId, LocalId, ElementIndex)> {
+    let is_payment = |it: &Element| matches!(it.kind, ElementKind::UserTask(_)) && has_effect(it);
+    if !ctx.model.definition().elements.iter().any(is_payment) {
+        return Vec::new();
+    }
+    let open = ctx.state().activities().having(Measure::Tasks).filter(|(id, it)| {
+        is_payment(ctx.element(it.element))
+            && before.task(**id).is_some()
+            && approval::step_of(ctx.state(), **id).is_none()
+    });
+    open.map(|(id, it)| (*id, it.branch, it.element)).collect()
+}
+
+/// A worker reads the variables when it takes a job, and a person who pays reads them at any time. So such a task, and
+/// a job that nobody has, wait too while a node has to decide again. A job that was tried keeps its key unless its
+/// next attempt could see another value.
+pub(crate) fn take_back_work(ctx: &mut Ctx<'_>, before: &Instance) {
     let state = ctx.state();
     if asked_again(ctx).next().is_none() && state.kept().is_empty() {
         return;
@@ -237,9 +255,9 @@ pub(crate) fn take_back_jobs(ctx: &mut Ctx<'_>, before: &Instance) {
     let free = state.activities().having(Measure::Jobs);
     let free = free
         .filter(|(id, it)| goes_out(&ctx.element(it.element).kind) && is_free(**id, it.revision));
-    for (id, branch, element) in
-        free.map(|(id, it)| (*id, it.branch, it.element)).collect::<Vec<_>>()
-    {
+    let mut work = open_payments(ctx, before);
+    work.extend(free.map(|(id, it)| (*id, it.branch, it.element)));
+    for (id, branch, element) in work {
         if is_being_settled(ctx, branch, element) {
             region::cancel_activity(ctx, id);
             // Its mappings are evaluated anew, but a run keeps its item.

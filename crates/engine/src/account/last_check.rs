@@ -95,13 +95,17 @@ pub(crate) fn stops_work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
     true
 }
 
-/// A worker reads the variables when it takes a job. So a job that is open is checked again after a
+/// Workers and people who pay read the variables later. So their open work is checked again after a
 /// step that has changed any.
-pub(crate) fn stop_open_jobs(ctx: &mut Ctx<'_>, before: &Instance) {
+pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
     let state = ctx.state();
-    if state.activities().sum(Measure::Jobs) == 0
-        || !(rests::may_be_outdated(ctx) || state.parent().is_some())
+    if !(rests::may_be_outdated(ctx) || state.parent().is_some())
         || state.changed_since(before.revision()).next().is_none()
+    {
+        return;
+    }
+    let mut work = elsewhere::open_payments(ctx, before);
+    if (work.is_empty() && state.activities().sum(Measure::Jobs) == 0)
         || (state.parent().is_none() && rests::outdated(ctx, None).is_empty())
     {
         return;
@@ -111,9 +115,8 @@ pub(crate) fn stop_open_jobs(ctx: &mut Ctx<'_>, before: &Instance) {
             state.job(**id).is_some_and(|job| job.handler.is_none() && job.continues.is_none());
         is_work && before.job(**id).is_some() && super::goes_out(&ctx.element(it.element).kind)
     });
-    for (id, branch, element) in
-        jobs.map(|(id, it)| (*id, it.branch, it.element)).collect::<Vec<_>>()
-    {
+    work.extend(jobs.map(|(id, it)| (*id, it.branch, it.element)));
+    for (id, branch, element) in work {
         if let Some(message) = message(ctx, &missing_at(ctx, branch, element)) {
             region::cancel_activity(ctx, id);
             ctx.park(branch, element, IncidentCode::NotEarned, message);

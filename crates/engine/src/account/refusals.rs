@@ -113,7 +113,7 @@ fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) ->
 }
 
 /// True if people have refused at a visit, and the file does not say that the flow goes on with that.
-pub(super) fn is_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+pub(crate) fn is_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     visit.done.as_ref().is_some_and(|it| it.decision.as_deref().is_some_and(is_refusal))
         && rules_of(ctx, visit.element).on_reject != OnReject::Line
 }

@@ -178,13 +178,26 @@ pub(crate) fn of_vote(
     changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).collect()
 }
 
-/// The variables because of which a node would get other people now, or would not be skipped.
-pub(crate) fn of_choice(
+/// The guarded or submitted variables because of which a node would get other people now, or would not be skipped.
+fn of_choice(
     ctx: &Ctx<'_>,
     branch: LocalId,
     node: ElementIndex,
     since: u64,
     was_skipped: bool,
+) -> Vec<Arc<str>> {
+    let counts = |it: &Changed| it.is_by_submit || guards_source_of(ctx, node, &it.name);
+    of_choice_among(ctx, branch, node, since, was_skipped, &counts)
+}
+
+/// The same for the changes that count.
+pub(crate) fn of_choice_among(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    since: u64,
+    was_skipped: bool,
+    counts: &dyn Fn(&Changed) -> bool,
 ) -> Vec<Arc<str>> {
     // Nobody knows whom a worker would name now.
     let is_by_worker = people::has_resolver(rules_of(ctx, node))
@@ -195,7 +208,7 @@ pub(crate) fn of_choice(
         return Vec::new();
     }
     let mut changed = changed(ctx.state(), branch, since, 0);
-    changed.retain(|it| it.is_by_submit || guards_source_of(ctx, node, &it.name));
+    changed.retain(counts);
     let then = changed.iter().map(|it| (it.name.clone(), it.then.clone().unwrap_or(Value::Null)));
     let then: Variables = then.collect();
     let skip = rules_of(ctx, node).auto_skip.as_ref();

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
-use crate::account::{calls, rests, waivers, words};
+use crate::account::{Point, calls, refusals, rests, waivers, words};
 use crate::approval::is_approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -128,8 +128,11 @@ fn obstacle(
             return Some(changed(ctx, visit.element, &name));
         }
     }
-    if let Some(why) = changed_at_target(ctx, branch, plan, target) {
-        return Some(why);
+    let why = changed_at_target(ctx, branch, plan, target)
+        .or_else(|| other_people(ctx, branch, plan))
+        .or_else(|| unread_refusal(ctx, branch, plan));
+    if why.is_some() {
+        return why;
     }
     let mut said = Said::at_the_target(ctx, branch, plan);
     let last = plan.between.len() - 1;
@@ -193,6 +196,26 @@ fn changed_at_target(
     let mut names = named.chain(since.iter().map(|it| &*it.name)).filter(differs);
     let name = names.find(|name| rests::guards(ctx, target, name))?;
     Some(changed(ctx, target, name))
+}
+
+/// The reason if the target would open for its earlier people, and the file names others now. After a change that
+/// it rests on, it chooses again by itself.
+fn other_people(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> Option<String> {
+    let target = plan.between.last().filter(|_| plan.vote.is_some())?;
+    let names = rests::of_choice_among(ctx, branch, target.element, target.gave, false, &|_| true);
+    let name =
+        names.first().filter(|_| rests::of_people(ctx, branch, target.element).is_empty())?;
+    Some(format!("{name} names other people for {} now", ctx.element(target.element).id))
+}
+
+/// The reason if the task was refused. What has read its last decision has not read this one.
+fn unread_refusal(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> Option<String> {
+    let (state, (_, before)) = (ctx.state(), plan.between.split_last()?);
+    state.branch(branch).path.last().filter(|it| refusals::is_refused(ctx, it))?;
+    let passed = before.iter().flat_map(|it| in_order(state, branch, it)).map(|it| it.1.element);
+    let mut places = passed.flat_map(|it| [Point::In(it), Point::Out(it)]).skip(1);
+    let reader = places.find(|it| !ctx.model.readers_at(*it).is_empty())?;
+    Some(format!("{} has to read the refusal", ctx.element(reader.element()).id))
 }
 
 /// Variables that others have changed since a visit gave what it did: people, whoever did it beside the way, or

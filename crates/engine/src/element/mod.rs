@@ -146,16 +146,16 @@ pub(crate) fn work(
     branch: LocalId,
     element: ElementIndex,
 ) -> Result<(), Rejection> {
-    if account::goes_out(&ctx.element(element).kind)
+    if account::has_effect(ctx.element(element))
         && (refusals::end_beside(ctx, branch, element)
             || refused_ends::end_before(ctx, branch, element)
             || waiting::for_an_earlier_job(ctx, branch, element)
-            || elsewhere::holds_up(ctx, branch, element, Stage::Working))
+            || elsewhere::holds_up(ctx, branch, element, Stage::Working)
+            || last_check::stops_work(ctx, branch, element))
     {
         return Ok(());
     }
-    if (account::has_effect(ctx.element(element)) && last_check::stops_work(ctx, branch, element))
-        || rules::stops_work(ctx, branch, element)
+    if rules::stops_work(ctx, branch, element)
         || beans::ask(ctx, branch, element, beans::Place::Work)
     {
         return Ok(());

@@ -412,8 +412,9 @@ impl Scene<'_> {
     fn history(&self, print: &mut Print, axis: usize) {
         let (state, dimension) = (&self.world.state, self.stage.dimension(axis));
         let sort = |element: ElementIndex| {
+            let has_effect = account::has_effect(self.ctx.element(element));
             let ElementKind::UserTask(task) = &self.ctx.element(element).kind else {
-                return usize::from(account::goes_out(&self.ctx.element(element).kind));
+                return usize::from(has_effect);
             };
             let names = dimension.entries.iter().flat_map(|it| {
                 [
@@ -421,7 +422,7 @@ impl Scene<'_> {
                     task.fields().access(&it.name) == FieldAccess::Hidden,
                 ]
             });
-            let flags = names.chain([task.rules().guarded.iter().all(|it| it == "*")]);
+            let flags = names.chain([task.rules().guarded.iter().all(|it| it == "*"), has_effect]);
             Print::of(flags.map(usize::from)) as usize
         };
         let mut sorts = std::collections::BTreeSet::new();

@@ -16,6 +16,7 @@ mod unknown_values;
 mod other_choosers;
 mod rounds_and_calls;
 mod rework_loops;
+mod straight_back;
 mod owed_people;
 mod imported_files;
 mod ended_calls;

@@ -217,3 +217,48 @@ fn a_reroute_to_where_the_token_is_sets_its_variables() {
     assert_eq!(state_after(&process, &format!("{reroute} $amount=100")), "b");
     assert_eq!(state_after(&process, &format!("{reroute} $amount=90000")), "a");
 }
+
+/// The cashier in one branch, and in another the CFO and these nodes, from `b` to the join `j`.
+fn beside_a_cashier(other: &str) -> String {
+    format!(
+        "start s -> k\nand k -> z, a\nuser z assignee=zed -> c\n{CASHIER}\nflow c -> j
+        {CFO} -> b\n{other}\nand j -> e\nend e outcome=e"
+    )
+}
+
+#[test]
+fn a_cashier_waits_while_another_branch_asks_its_guard_again() {
+    let process = beside_a_cashier("user b assignee=bob -> j");
+    let raised = "complete b user=bob $amount=90000";
+    for acts in [format!("complete z user=zed; {raised}"), format!("{raised}; complete z user=zed")]
+    {
+        let mut family = Family::start(&process, IDLE);
+        family.caller(&format!("complete a user=cfo; {acts}"));
+        assert!(family.caller("complete c user=hal").starts_with('!'), "{acts}");
+        family.caller("complete a user=cfo; complete b user=bob; complete c user=hal");
+        assert_eq!(family.state(), "completed e", "{acts}");
+    }
+}
+
+#[test]
+fn a_cashier_does_not_begin_beside_a_refusal() {
+    let lines = "user b assignee=bob -> n\nuser n assignee=nia -> x
+        xor x -> no [= decisions.b = \"reject\"], j default\nend no outcome=no rejected";
+    for (word, pays) in [("approve", true), ("reject", false)] {
+        let mut family = Family::start(&beside_a_cashier(lines), IDLE);
+        family.caller(&format!(
+            "complete a user=cfo; complete b user=bob decision={word}; complete z user=zed"
+        ));
+        assert_eq!(!family.caller("complete c user=hal").starts_with('!'), pays, "{word}");
+    }
+}
+
+#[test]
+fn a_cashier_is_not_left_with_an_amount_that_the_lines_lead_away_from() {
+    let process = format!(
+        "start s -> a\n{CFO} -> x\nxor x -> c [= amount < 500], wire default\n{CASHIER}\nflow c -> e
+        job wire -> e\nend e"
+    );
+    let acts = "complete a user=cfo; set $amount=90000; complete a user=cfo";
+    assert_eq!(state_after(&process, acts), "wire");
+}
