@@ -285,8 +285,8 @@ fn settle(
     // Each round resolves an incident that is older than the step.
     loop {
         walk::run(ctx, effects)?;
-        account::elsewhere::take_back_work(ctx, before);
-        account::refused_ends::end_open_work(ctx);
+        account::open_work::take_back(ctx, before);
+        account::refused_ends::end_open_work(ctx, before);
         account::last_check::stop_open_work(ctx, before);
         if !rules::watch(ctx, before, matches!(command, Command::Govern(_))) {
             return Ok(());

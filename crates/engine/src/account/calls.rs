@@ -152,9 +152,9 @@ fn is_handler(model: &Model, element: ElementIndex) -> bool {
 type Such<'s> = &'s dyn Fn(&Model, ElementIndex) -> bool;
 
 fn sends_such(ctx: &Ctx<'_>, element: ElementIndex, counts: Such<'_>) -> bool {
-    let kind = &ctx.element(element).kind;
-    if !matches!(kind, ElementKind::CallActivity(_)) || !counts(ctx.model, element) {
-        return super::goes_out(kind) && counts(ctx.model, element);
+    let source = ctx.element(element);
+    if !matches!(source.kind, ElementKind::CallActivity(_)) || !counts(ctx.model, element) {
+        return super::has_effect(source) && counts(ctx.model, element);
     }
     let model = ctx.state().account().called(element).and_then(|it| ctx.library.model(it));
     model.is_some_and(|it| sends_in(ctx, &it, counts, DEPTH_MAX))
@@ -166,7 +166,7 @@ fn sends_in(ctx: &Ctx<'_>, model: &Model, counts: Such<'_>, depth: usize) -> boo
         let called = newest_called(ctx, model, element).and_then(|it| ctx.library.model(&it));
         match called.filter(|_| depth > 0) {
             Some(called) => sends_in(ctx, &called, counts, depth - 1),
-            None => super::goes_out(&it.kind),
+            None => super::has_effect(it),
         }
     })
 }

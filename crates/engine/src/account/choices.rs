@@ -84,6 +84,27 @@ pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, name: &Arc<str>) -> boo
     before.filter(|it| it.gave < visit.gave).any(|it| has_turned(it) == Some(true))
 }
 
+/// The tasks that were left out like that since they approved. They are not asked about the new value of what they
+/// guard, so their approval says nothing about it either.
+pub(crate) fn lapsed(ctx: &Ctx<'_>, from: Option<LocalId>) -> Vec<ElementIndex> {
+    if !rests::may_be_outdated(ctx) {
+        return Vec::new();
+    }
+    let state = ctx.state();
+    let has_lapsed = |spot: &Spot| {
+        let visit = spot.visit(state);
+        let is_left_out = |it: &rests::Changed| {
+            rests::guards(ctx, visit.element, &it.name) && is_left_out_now(ctx, *spot, &it.name)
+        };
+        visit.left > 0
+            && state.decision_at(visit).is_some_and(|word| !crate::is_refusal(word))
+            && from.is_none_or(|it| !state.is_of_another_run(spot.branch, it))
+            && rests::changed(state, spot.branch, visit.left, 0).iter().any(is_left_out)
+    };
+    let current = way::current(ctx.model.definition(), state, None).into_iter();
+    current.filter(has_lapsed).map(|it| it.visit(state).element).collect()
+}
+
 /// The variables that the lines of a visit read and that have changed since, and all that the lines would see now.
 pub(super) fn inputs_now(
     ctx: &Ctx<'_>,

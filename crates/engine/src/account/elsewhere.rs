@@ -10,14 +10,13 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 
 use super::{
-    Entry, Point, called, can_approve, can_reach, goes_out, has_effect, refusals, rests,
-    still_to_come, tokens, way,
+    Entry, Point, called, can_approve, can_reach, has_effect, pays, refusals, rests, still_to_come,
+    tokens, way,
 };
 use crate::back::rules_of;
 use crate::ctx::Ctx;
-use crate::element::{compensation, repetition, waiting};
+use crate::element::{compensation, waiting};
 use crate::event::BranchStopped;
-use crate::flow::region;
 use crate::instance::{ActivityState, Instance, Measure, Place, Stage, Visit};
 use crate::key::LocalId;
 use crate::{approval, is_refusal};
@@ -127,14 +126,16 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let mut refusals = refusals::unsettled(ctx);
     refusals.retain(|it| {
-        // While a request is being mended, only work behind its node waits.
-        let is_behind = || {
-            ctx.model.is_main(element)
-                && still_to_come(definition, &[Point::Out(it.entry.element)]).contains(&element)
+        // While a request is being mended, only payments and work behind its node wait.
+        let needs_it = || {
+            pays(ctx.element(element))
+                || (ctx.model.is_main(element)
+                    && still_to_come(definition, &[Point::Out(it.entry.element)])
+                        .contains(&element))
         };
         let is_free = state.is_of_another_run(it.entry.spot.branch, branch)
             || (it.is_carried() && refusals::was_set_off(ctx, branch, it.entry.id))
-            || (it.may_be_mended && !is_behind());
+            || (it.may_be_mended && !needs_it());
         !is_free
     });
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
@@ -216,55 +217,13 @@ pub(crate) fn holds_up(
     must_wait
 }
 
-/// The tasks in which a person pays, if they were open before this step.
-pub(super) fn open_payments(
-    ctx: &Ctx<'_>,
-    before: &Instance,
-) -> Vec<(LocalId, LocalId, ElementIndex)> {
-    let is_payment = |it: &Element| matches!(it.kind, ElementKind::UserTask(_)) && has_effect(it);
-    if !ctx.model.definition().elements.iter().any(is_payment) {
-        return Vec::new();
-    }
-    let open = ctx.state().activities().having(Measure::Tasks).filter(|(id, it)| {
-        is_payment(ctx.element(it.element))
-            && before.task(**id).is_some()
-            && approval::step_of(ctx.state(), **id).is_none()
-    });
-    open.map(|(id, it)| (*id, it.branch, it.element)).collect()
-}
-
-/// A worker reads the variables when it takes a job, and a person who pays reads them at any time. So such a task, and
-/// a job that nobody has, wait too while a node has to decide again. A job that was tried keeps its key unless its
-/// next attempt could see another value.
-pub(crate) fn take_back_work(ctx: &mut Ctx<'_>, before: &Instance) {
-    let state = ctx.state();
-    if asked_again(ctx).next().is_none() && state.kept().is_empty() {
-        return;
-    }
-    let is_free = |id: LocalId, opened: u64| {
-        let (Some(job), Some(was)) = (state.job(id), before.job(id)) else { return false };
-        // The engine makes the request of an endpoint once, and anew after an incident.
-        let is_called = job.dispatch.is_some() && was.attempts_left > 0;
-        job.lease.is_none()
-            && job.handler.is_none()
-            && job.continues.is_none()
-            && job.attempts_left > 0
-            && !is_called
-            && (job.attempt == 0 || state.changed_since(opened).next().is_some())
+/// False if nothing anywhere makes work wait.
+pub(super) fn may_hold_up(ctx: &Ctx<'_>) -> bool {
+    let has_refusal = || {
+        !refusals::unsettled(ctx).is_empty()
+            || !about_to_refuse(ctx, Instance::ROOT_BRANCH).is_empty()
     };
-    let free = state.activities().having(Measure::Jobs);
-    let free = free
-        .filter(|(id, it)| goes_out(&ctx.element(it.element).kind) && is_free(**id, it.revision));
-    let mut work = open_payments(ctx, before);
-    work.extend(free.map(|(id, it)| (*id, it.branch, it.element)));
-    for (id, branch, element) in work {
-        if is_being_settled(ctx, branch, element) {
-            region::cancel_activity(ctx, id);
-            // Its mappings are evaluated anew, but a run keeps its item.
-            if !repetition::is_run(ctx.state(), branch, element) {
-                ctx.clear_locals(branch);
-            }
-            holds_up(ctx, branch, element, Stage::Entering);
-        }
-    }
+    asked_again(ctx).next().is_some()
+        || !ctx.state().kept().is_empty()
+        || (ctx.state().account().may_have_refusal() && has_refusal())
 }

@@ -3,18 +3,19 @@
 //! It moves nothing and mends nothing, so a fault in a move stops a request instead of paying it. It
 //! reads the account with the same functions as the moves, so it misses what they can't see.
 
+use std::collections::BTreeSet;
+
 use bpmn::ElementIndex;
 
 use super::{
-    Entry, Point, called, calls, can_approve, debts, elsewhere, locals, refusals, rests, tokens,
-    waivers, way,
+    Entry, Point, called, calls, can_approve, debts, elsewhere, locals, open_work, pays, refusals,
+    rests, tokens, waivers, way,
 };
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::data::fields::put_off::failed_put_off;
 
 use crate::event::{DebtKind, IncidentCode};
-use crate::flow::region;
 use crate::instance::{Instance, Measure};
 use crate::key::LocalId;
 
@@ -50,7 +51,8 @@ fn failed_checks(ctx: &Ctx<'_>) -> Option<Entry> {
 }
 
 /// What keeps the work of a branch at an element from going out. The ways that the file draws for a
-/// refusal are free: to a line that may read it, to an end that is a refusal, and back to its node.
+/// refusal are free: to a line that may read it, to an end that is a refusal, and back to its node. But a payment
+/// needs the line to have read it.
 pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
     let mut found = missing(ctx, Some(branch));
     // A branch beside the flow answers for itself.
@@ -70,6 +72,12 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
             ..Entry::new(DebtKind::Value, ctx.state(), spot, calls::OF_CALLERS)
         });
     }
+    let is_payment = pays(ctx.element(element)) && ctx.model.is_main(element);
+    if is_payment {
+        let mut beside = refusals::beside(ctx, branch);
+        beside.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
+        found.extend(beside);
+    }
     found.retain(|it| super::concerns_handler(ctx.state(), branch, it));
     if found.is_empty() {
         return Vec::new();
@@ -80,7 +88,9 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
     let may_be_read =
         |id| refusals.iter().any(|it| it.entry.id == id && it.may_be_read(ctx, &tokens));
     found.retain(|it| match it.kind {
-        DebtKind::Refusal => can_approve(definition, here, None) && !may_be_read(it.id),
+        DebtKind::Refusal => {
+            can_approve(definition, here, None) && (is_payment || !may_be_read(it.id))
+        }
         DebtKind::Value if refusals::is_free_of(ctx, branch, here, it.element) => false,
         DebtKind::Value if it.id == calls::OF_CALLERS => can_approve(definition, here, None),
         _ => can_approve(definition, here, Some(it.element)),
@@ -95,33 +105,42 @@ pub(crate) fn stops_work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
     true
 }
 
-/// Workers and people who pay read the variables later. So their open work is checked again after a
-/// step that has changed any.
+/// Checks open work again: all of it after a step that has changed variables, and payments while a refusal stands.
 pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
+    let mut work = BTreeSet::from_iter(with_other_values(ctx, before));
+    if !refusals::standing(ctx, None).is_empty() {
+        work.extend(
+            open_work::untouched(ctx, before).into_iter().filter(|it| pays(ctx.element(it.2))),
+        );
+    }
+    for (id, branch, element) in work {
+        if let Some(message) = message(ctx, &missing_at(ctx, branch, element)) {
+            open_work::cancel(ctx, id, branch);
+            ctx.park(branch, element, IncidentCode::NotEarned, message);
+        }
+    }
+}
+
+/// The open work that may go out with values that this step has changed.
+fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
     let state = ctx.state();
     if !(rests::may_be_outdated(ctx) || state.parent().is_some())
         || state.changed_since(before.revision()).next().is_none()
     {
-        return;
+        return Vec::new();
     }
-    let mut work = elsewhere::open_payments(ctx, before);
-    if (work.is_empty() && state.activities().sum(Measure::Jobs) == 0)
+    let cashiers = open_work::cashiers(ctx);
+    if (cashiers.is_empty() && state.activities().sum(Measure::Jobs) == 0)
         || (state.parent().is_none() && rests::outdated(ctx, None).is_empty())
     {
-        return;
+        return Vec::new();
     }
     let jobs = state.activities().having(Measure::Jobs).filter(|(id, it)| {
         let is_work =
             state.job(**id).is_some_and(|job| job.handler.is_none() && job.continues.is_none());
         is_work && before.job(**id).is_some() && super::goes_out(&ctx.element(it.element).kind)
     });
-    work.extend(jobs.map(|(id, it)| (*id, it.branch, it.element)));
-    for (id, branch, element) in work {
-        if let Some(message) = message(ctx, &missing_at(ctx, branch, element)) {
-            region::cancel_activity(ctx, id);
-            ctx.park(branch, element, IncidentCode::NotEarned, message);
-        }
-    }
+    jobs.map(|(id, it)| (*id, it.branch, it.element)).chain(cashiers).collect()
 }
 
 /// Keeps an instance without tokens from ending as approved at an element. True if it did.

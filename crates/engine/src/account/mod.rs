@@ -23,6 +23,7 @@ mod handed_in;
 pub(crate) mod called;
 pub(crate) mod refused_ends;
 pub(crate) mod elsewhere;
+pub(crate) mod open_work;
 mod debts;
 pub(crate) mod last_check;
 pub(crate) mod waivers;
@@ -42,6 +43,7 @@ use crate::library::NoLibrary;
 use crate::limits::Limits;
 use crate::model::Model;
 
+use way::pays;
 pub(crate) use way::{
     Point, can_approve, can_reach, current, goes_out, has_effect, still_to_come, tokens,
 };

@@ -47,7 +47,16 @@ pub(crate) fn standing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Refusal> {
     standing_since(ctx, to, ctx.state().account().unnamed_moves()[1])
 }
 
-/// Those of them that are newer than a revision.
+/// Those in the whole instance that concern a branch: they are of no other run, and have not started it.
+pub(super) fn beside(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Entry> {
+    let all = standing(ctx, None).into_iter().map(|it| it.entry);
+    all.filter(|it| {
+        !ctx.state().is_of_another_run(it.spot.branch, branch) && !was_set_off(ctx, branch, it.id)
+    })
+    .collect()
+}
+
+/// The standing refusals that are newer than a revision.
 pub(super) fn standing_since(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64) -> Vec<Refusal> {
     let mut found = standing_in(ctx, to, since, true);
     found.retain(|it| it.way.is_empty());

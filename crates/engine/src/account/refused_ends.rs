@@ -6,13 +6,15 @@
 
 use bpmn::{ElementIndex, ElementKind, EndEvent, Repeat};
 
-use super::{Point, called, calls, can_approve, elsewhere, refusals, still_to_come, way};
+use super::{
+    Point, called, calls, can_approve, elsewhere, open_work, pays, refusals, still_to_come, way,
+};
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::element::compensation;
 use crate::event::{Cause, Event, OutcomeClass, TokenEvent};
 use crate::flow::region;
-use crate::instance::{ActivityState, Place};
+use crate::instance::{ActivityState, Instance, Place};
 use crate::is_refusal;
 use crate::key::LocalId;
 use crate::model::readers::{self, Carrier};
@@ -90,7 +92,8 @@ fn was_done_again(ctx: &Ctx<'_>, branch: LocalId) -> bool {
 
 impl Refused<'_> {
     /// True for work that this end concerns. The end of a sub-process concerns what lies behind it. That of a
-    /// branch of the process concerns all other branches, if people have refused or have not answered again.
+    /// branch of the process concerns all other branches, if people have refused or have not answered again,
+    /// and their payments in any case.
     fn concerns(&self, ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
         let (state, definition) = (ctx.state(), ctx.model.definition());
         let path = &state.branch(self.spot.branch).path;
@@ -105,7 +108,11 @@ impl Refused<'_> {
             && !state.is_of_another_run(self.spot.branch, branch)
             && match ctx.element(first).parent {
                 Some(_) => still_to_come(definition, &[Point::Out(first)]).contains(&element),
-                None => !self.refusals.is_empty() || elsewhere::asked_again(ctx).next().is_some(),
+                None => {
+                    pays(ctx.element(element))
+                        || !self.refusals.is_empty()
+                        || elsewhere::asked_again(ctx).next().is_some()
+                }
             }
     }
 
@@ -160,17 +167,18 @@ fn has_only_side_branches(ctx: &Ctx<'_>, branch: LocalId) -> bool {
         })
 }
 
-/// Does the same for a call that is running and can still send something.
-pub(crate) fn end_open_work(ctx: &mut Ctx<'_>) {
+/// Does the same for work that has not gone out yet, and for a running call that can still send something.
+pub(crate) fn end_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
     let has_ended = |it: &Event| matches!(it, Event::Token(TokenEvent::BranchEnded(_)));
-    if !ctx.model.has_calls() || !ctx.events().iter().any(has_ended) || !has_one(ctx) {
+    if !ctx.events().iter().any(has_ended) || !has_one(ctx) {
         return;
     }
     let open = ctx.state().activities().values();
     let calls = open
         .filter(|it| matches!(it.state, ActivityState::Call(_)) && calls::sends(ctx, it.element));
-    let calls: Vec<_> = calls.map(|it| (it.branch, it.element)).collect();
-    let _ = calls.into_iter().any(|(branch, element)| end_before(ctx, branch, element));
+    let offered = open_work::untouched(ctx, before).into_iter().map(|it| (it.1, it.2));
+    let work: Vec<_> = calls.map(|it| (it.branch, it.element)).chain(offered).collect();
+    let _ = work.into_iter().any(|(branch, element)| end_before(ctx, branch, element));
 }
 
 /// True if such an end counts.

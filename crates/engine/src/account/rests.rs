@@ -150,10 +150,13 @@ pub(super) fn guards_source_of(ctx: &Ctx<'_>, node: ElementIndex, name: &str) ->
     guards(ctx, node, name) || sources().iter().any(|it| guards(ctx, node, it))
 }
 
-/// True if the people of a node saw a variable, if only as an empty field of the start.
+/// True if the people of a node saw a variable, if only as an empty field of the start or of their task.
 pub(crate) fn saw(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
-    rules_of(ctx, node).fields.access(&it.name) != FieldAccess::Hidden
-        && (it.then.is_some() || is_field_of_start(ctx.model, &it.name))
+    let fields = &rules_of(ctx, node).fields;
+    fields.access(&it.name) != FieldAccess::Hidden
+        && (it.then.is_some()
+            || fields.named.contains_key(&*it.name)
+            || is_field_of_start(ctx.model, &it.name))
 }
 
 /// True for a field that the start has, even if it was left empty.

@@ -310,7 +310,12 @@ pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet
 
 /// True for an element whose work goes out, or at which a person pays.
 pub(crate) fn has_effect(element: &bpmn::Element) -> bool {
-    goes_out(&element.kind) || element.extras().pays == Some(true)
+    goes_out(&element.kind) || pays(element)
+}
+
+/// True if the file says that an element pays.
+pub(super) fn pays(element: &bpmn::Element) -> bool {
+    element.extras().pays == Some(true)
 }
 
 /// True for an element whose work reaches outside of the instance.

@@ -17,7 +17,7 @@ use crate::ctx::{Ctx, Move};
 use crate::data::node_form;
 use crate::element::repetition;
 use crate::event::{
-    BackEvent, BackKind, BranchReadmitted, DebtKind, Event, NodeEntered, Readmission,
+    BackEvent, BackKind, BranchReadmitted, DebtKind, Done, Event, NodeEntered, Readmission,
     StraightBackPlanned, WentBack,
 };
 use crate::flow::{join, merge};
@@ -131,6 +131,14 @@ fn was_declined(ctx: &Ctx<'_>, spot: Spot) -> bool {
         })
 }
 
+/// True for a task that nobody has done. A person who pays says so by doing it.
+fn is_unpaid(ctx: &Ctx<'_>, visit: &crate::Visit) -> bool {
+    let is_done =
+        |it: &Done| !it.handlers.is_empty() && approval::is_approval(it.decision.as_deref());
+    matches!(ctx.element(visit.element).kind, ElementKind::UserTask(_))
+        && !visit.done.as_deref().is_some_and(is_done)
+}
+
 /// The elements from a visit on whose work has begun.
 fn begun(ctx: &Ctx<'_>, from: Spot) -> Vec<ElementIndex> {
     let state = ctx.state();
@@ -143,7 +151,7 @@ fn begun(ctx: &Ctx<'_>, from: Spot) -> Vec<ElementIndex> {
             || matches!(branch.at, Place::Activity(id) if is_stopped(id));
         let is_last = spot.index + 1 == branch.path.len();
         let is_to_come = waits && is_last && spot.visit(state).called.is_empty();
-        !is_to_come && !was_declined(ctx, *spot)
+        !is_to_come && !was_declined(ctx, *spot) && !is_unpaid(ctx, spot.visit(state))
     };
     let visits = leave::visits_from(state, from.branch, from.index).into_iter().filter(has_begun);
     visits.map(|spot| spot.visit(state).element).collect()
@@ -335,9 +343,7 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
     undo::Left { branch, kept: to.index, stays, operator: "", reason: Some(&reason) }.leave(ctx);
     results.give(ctx, &[]);
     undo::start_all(ctx);
-    // The people of a task that was about to open are not those of the next one.
-    if is_task || ctx.state().branch(branch).readmission.is_some() {
-        let vote = vote.filter(|_| is_task);
+    if is_task {
         ctx.emit(BranchReadmitted {
             branch,
             readmission: Readmission { kind: BackKind::Return, vote },

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Who};
 use expr::Value;
 
 use crate::account::{Point, calls, refusals, rests, waivers, words};
@@ -17,14 +17,14 @@ use crate::data::computed::Changed;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::element::inclusive_gateway;
 use crate::event::{
-    BackKind, BranchReadmitted, Readmission, StraightBack, TaskOrigin, WentStraightBack,
+    Automatic, BackKind, BranchReadmitted, Readmission, StraightBack, TaskOrigin, WentStraightBack,
 };
 use crate::flow::{join, route};
-use crate::instance::{DECISION, Instance, Task, Visit};
+use crate::instance::{DECISION, Instance, ItemState, Task, Visit};
 use crate::key::LocalId;
 
-use super::take_back_results;
 use super::target::Spot;
+use super::{rules_of, take_back_results};
 
 /// Code of the warning that the flow passes all nodes again although it should go straight back.
 const NOT_POSSIBLE: &str = "STRAIGHT_BACK_NOT_POSSIBLE";
@@ -129,7 +129,7 @@ fn obstacle(
         }
     }
     let why = changed_at_target(ctx, branch, plan, target)
-        .or_else(|| other_people(ctx, branch, plan))
+        .or_else(|| other_deciders(ctx, branch, plan))
         .or_else(|| unread_refusal(ctx, branch, plan));
     if why.is_some() {
         return why;
@@ -166,7 +166,7 @@ fn obstacle(
             }
         }
     }
-    None
+    other_people(ctx, branch, plan, &said.news)
 }
 
 /// The reason if the plan is for a way that is no longer the way of the instance.
@@ -200,12 +200,58 @@ fn changed_at_target(
 
 /// The reason if the target would open for its earlier people, and the file names others now. After a change that
 /// it rests on, it chooses again by itself.
-fn other_people(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> Option<String> {
+fn other_people(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    plan: &StraightBack,
+    news: &BTreeSet<Arc<str>>,
+) -> Option<String> {
     let target = plan.between.last().filter(|_| plan.vote.is_some())?;
-    let names = rests::of_choice_among(ctx, branch, target.element, target.gave, false, &|_| true);
-    let name =
-        names.first().filter(|_| rests::of_people(ctx, branch, target.element).is_empty())?;
-    Some(format!("{name} names other people for {} now", ctx.element(target.element).id))
+    let (node, source) = (target.element, ctx.element(target.element));
+    let mut names = rests::of_choice_among(ctx, branch, node, target.gave, false, &|_| true);
+    let mapped = || ctx.model.read_by_mappings(&source.extras().inputs);
+    let read = ctx.model.asks_at(node).flat_map(|it| ctx.model.read_by(it).chain(mapped()));
+    names.extend(read.filter(|it| news.contains(*it)).cloned());
+    let name = names.first().filter(|_| rests::of_people(ctx, branch, node).is_empty())?;
+    Some(format!("{name} may name other people for {} now", source.id))
+}
+
+/// The reason if people have decided the task otherwise this time, and a task on the way was given to its handlers, or
+/// has counted the earlier approval of one of these people.
+fn other_deciders(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> Option<String> {
+    let (state, (first, way)) = (ctx.state(), plan.between.split_first()?);
+    let votes_at = |visit: &Visit| {
+        let votes = in_order(state, branch, visit).into_iter().flat_map(|it| &it.1.decided);
+        BTreeSet::from_iter(
+            votes.map(|it| (it.operator.clone(), is_approval(it.decision.as_deref()))),
+        )
+    };
+    let (then, now) = (votes_at(first), votes_at(state.branch(branch).path.last()?));
+    let people = Vec::from_iter(then.symmetric_difference(&now).map(|it| &it.0));
+    if people.is_empty() {
+        return None;
+    }
+    let is_repeat = |why: Option<&Automatic>| matches!(why, Some(Automatic::Repeated { .. }));
+    let repeats_one = |vote: &Task| {
+        vote.items.values().any(|item| {
+            matches!(&item.state, ItemState::Decided { by, carried: Some(how), .. }
+                if is_repeat(how.automatic()) && people.contains(&by))
+        })
+    };
+    let rests_on_them = |visit: &&Visit| {
+        let is_for_handler =
+            |who: &Who| matches!(who, Who::Handler(of) if of.is_none_or(|it| it == first.element));
+        rules_of(ctx, visit.element).participants.iter().any(|it| is_for_handler(&it.who))
+            || match visit.done.as_deref() {
+                None => plan.vote.as_deref().is_some_and(repeats_one),
+                Some(done) => {
+                    done.vote.as_deref().map_or(is_repeat(done.automatic.as_ref()), repeats_one)
+                }
+            }
+    };
+    let visit =
+        way.iter().flat_map(|it| in_order(state, branch, it)).map(|it| it.1).find(rests_on_them)?;
+    Some(format!("{} rests on who has approved before", ctx.element(visit.element).id))
 }
 
 /// The reason if the task was refused. What has read its last decision has not read this one.

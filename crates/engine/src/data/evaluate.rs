@@ -6,14 +6,12 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, Mapping, MappingSource, Text};
 use expr::Value;
 
-use crate::account::words;
+use crate::account::{choices, words};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::clock::{Clock, OnlyTime};
-use crate::data::dice::Dice;
-use crate::element::beans::Answers;
 use crate::element::{io_mapping, repetition};
-use crate::instance::{DECISION, Instance};
+use crate::instance::DECISION;
 use crate::key::LocalId;
 use crate::limits::Limits;
 use crate::model::Model;
@@ -35,13 +33,10 @@ pub(crate) const DECISIONS: &str = "decisions";
 /// then data of the instance itself (who started it, the decisions, the counters of the loop around
 /// it).
 pub(crate) struct Seen<'a> {
-    model: &'a Model,
-    state: &'a Instance,
+    ctx: &'a Ctx<'a>,
     from: From,
     more: &'a Variables,
     clock: Clock<'a>,
-    answers: &'a Answers,
-    dice: &'a Dice,
 }
 
 /// The place of an expression.
@@ -57,7 +52,7 @@ impl expr::Scope for Seen<'_> {
             return Some(value.clone());
         }
         if name.starts_with("${") {
-            return self.answers.needed(name);
+            return self.ctx.answers.needed(name);
         }
         self.variable(name).or_else(|| self.of_instance(name))
     }
@@ -75,7 +70,7 @@ impl expr::Scope for Seen<'_> {
             From::Branch(branch) => Some(branch),
             From::Scope(_) => None,
         };
-        Some(self.dice.draw(self.state, branch, self.clock.now))
+        Some(self.ctx.dice.draw(self.ctx.state(), branch, self.clock.now))
     }
 }
 
@@ -114,10 +109,10 @@ impl Seen<'_> {
         match (name, self.from) {
             (DECISIONS, _) => None,
             (DECISION, From::Branch(branch)) => {
-                self.state.variable_decision(branch).filter(|_| !self.is_undecided(branch))
+                self.ctx.state().variable_decision(branch).filter(|_| !self.is_undecided(branch))
             }
-            (_, From::Branch(branch)) => self.state.variable(branch, name),
-            (_, From::Scope(scope)) => self.state.variable_in(scope, name),
+            (_, From::Branch(branch)) => self.ctx.state().variable(branch, name),
+            (_, From::Scope(scope)) => self.ctx.state().variable_in(scope, name),
         }
         .cloned()
     }
@@ -125,8 +120,9 @@ impl Seen<'_> {
     /// True if the last task of a branch was to be approved, and ended without a decision. A variable
     /// from before that does not decide in its place.
     fn is_undecided(&self, branch: LocalId) -> bool {
-        let mut tasks = self.state.branch(branch).path.iter().rev().filter_map(|visit| {
-            let ElementKind::UserTask(task) = &self.model.definition().element(visit.element).kind
+        let mut tasks = self.ctx.state().branch(branch).path.iter().rev().filter_map(|visit| {
+            let ElementKind::UserTask(task) =
+                &self.ctx.model.definition().element(visit.element).kind
             else {
                 return None;
             };
@@ -134,7 +130,7 @@ impl Seen<'_> {
                 task.approval.is_some()
                     && visit.done.is_none()
                     && visit.region.is_none()
-                    && self.state.changed_at(DECISION) < visit.gave,
+                    && self.ctx.state().changed_at(DECISION) < visit.gave,
             )
         });
         tasks.next() == Some(true)
@@ -143,30 +139,35 @@ impl Seen<'_> {
     /// Data of the instance that can be read like a variable. A missing person is null.
     fn of_instance(&self, name: &str) -> Option<Value> {
         match (name, self.from) {
-            (INITIATOR, _) => Some(self.state.initiator().map_or(Value::Null, Value::from)),
+            (INITIATOR, _) => Some(self.ctx.state().initiator().map_or(Value::Null, Value::from)),
             (DECISIONS, _) => Some(self.decisions()),
-            (DECISION, From::Branch(branch)) => {
-                self.state.decision_of(branch).map(|it| Value::from(words::as_read(self.model, it)))
-            }
+            (DECISION, From::Branch(branch)) => self
+                .ctx
+                .state()
+                .decision_of(branch)
+                .map(|it| Value::from(words::as_read(self.ctx.model, it))),
             (EXECUTION, From::Branch(_)) => Some(self.execution()),
             (_, From::Branch(branch)) => self.counter(branch, name),
             (_, From::Scope(_)) => None,
         }
     }
 
-    /// The decision of each task of people, by the id of its node. Null if there is none.
+    /// The decision of each task of people, by the id of its node. Null if there is none, or if it has lapsed.
     fn decisions(&self) -> Value {
         let from = match self.from {
             From::Branch(branch) => Some(branch),
             From::Scope(_) => None,
         };
-        let said = self.state.decisions_by_node(from);
-        let elements = (0u32..).map(ElementIndex).zip(&self.model.definition().elements);
+        let mut said = self.ctx.state().decisions_by_node(from);
+        for node in choices::lapsed(self.ctx, from) {
+            said.remove(&node);
+        }
+        let elements = (0u32..).map(ElementIndex).zip(&self.ctx.model.definition().elements);
         let tasks = elements.filter(|(_, it)| matches!(it.kind, ElementKind::UserTask(_)));
         let entries = tasks.map(|(index, task)| {
             let word = said
                 .get(&index)
-                .map_or(Value::Null, |word| Value::from(words::as_read(self.model, word)));
+                .map_or(Value::Null, |word| Value::from(words::as_read(self.ctx.model, word)));
             (Arc::from(task.id.as_str()), word)
         });
         Value::Context(entries.collect::<BTreeMap<Arc<str>, Value>>().into())
@@ -174,8 +175,8 @@ impl Seen<'_> {
 
     /// Data about the instance that expressions of the Java engines read.
     fn execution(&self) -> Value {
-        let business_key = self.state.business_key().map_or(Value::Null, Value::from);
-        let key = Value::from(self.state.key().to_string().as_str());
+        let business_key = self.ctx.state().business_key().map_or(Value::Null, Value::from);
+        let key = Value::from(self.ctx.state().key().to_string().as_str());
         let entries = [
             ("businessKey", business_key.clone()),
             ("processBusinessKey", business_key.clone()),
@@ -190,9 +191,9 @@ impl Seen<'_> {
         if !is_counter(name) {
             return None;
         }
-        let (activity, _) = repetition::loop_of(self.state, branch)?;
-        let done = repetition::state_of(self.state, activity)?.done;
-        repetition::counters(self.state, activity, done).named().remove(name)
+        let (activity, _) = repetition::loop_of(self.ctx.state(), branch)?;
+        let done = repetition::state_of(self.ctx.state(), activity)?.done;
+        repetition::counters(self.ctx.state(), activity, done).named().remove(name)
     }
 }
 
@@ -240,9 +241,8 @@ fn raw(
 }
 
 fn seen<'a>(ctx: &'a Ctx<'_>, from: From, more: &'a Variables) -> Seen<'a> {
-    let (answers, dice) = (&ctx.answers, &ctx.dice);
     let clock = Clock { now: ctx.clock, library: ctx.library };
-    Seen { model: ctx.model, state: ctx.state(), from, more, clock, answers, dice }
+    Seen { ctx, from, more, clock }
 }
 
 fn failed(source: &Expression, error: &expr::EvalError) -> String {

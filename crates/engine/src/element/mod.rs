@@ -39,7 +39,7 @@ use crate::account::rules;
 use crate::account::{self, Point, elsewhere, last_check, refusals, refused_ends};
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
-use crate::event::{IncidentCode, NodeEntered};
+use crate::event::{BranchReadmitted, IncidentCode, NodeEntered, Readmission};
 use crate::flow::{join, merge};
 use crate::instance::Stage;
 use crate::key::LocalId;
@@ -81,6 +81,11 @@ pub(crate) fn prepare(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex)
         return join::wait(ctx, branch, element, flow);
     }
     let is_run = repetition::is_run(ctx.state(), branch, element);
+    if !matches!(source.kind, ElementKind::UserTask(_))
+        || (source.extras().repeat.is_some() && !is_run)
+    {
+        forget_people(ctx, branch);
+    }
     if refusals::end_if_lost(ctx, branch, &[Point::In(element)])
         || (!is_run && waiting::for_undoing(ctx, branch, element))
         || approval::open_step(ctx, branch, element, true)
@@ -90,6 +95,13 @@ pub(crate) fn prepare(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex)
         return;
     }
     begin(ctx, branch, element);
+}
+
+/// The people of a task that was about to open again are not those of the next one.
+fn forget_people(ctx: &mut Ctx<'_>, branch: LocalId) {
+    if let Some(Readmission { kind, vote: Some(_) }) = ctx.state().branch(branch).readmission {
+        ctx.emit(BranchReadmitted { branch, readmission: Readmission { kind, vote: None } });
+    }
 }
 
 /// Goes on with that, once nothing holds the branch up.
@@ -225,6 +237,7 @@ pub(crate) fn finish(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
 
 /// Leaves an element without its end listeners and output mappings. Only work that `was_done` can be undone.
 pub(crate) fn pass_over(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, was_done: bool) {
+    forget_people(ctx, branch);
     if repetition::is_run(ctx.state(), branch, element) {
         return repetition::run_done(ctx, branch, element, was_done);
     }

@@ -17,6 +17,7 @@ mod other_choosers;
 mod rounds_and_calls;
 mod rework_loops;
 mod straight_back;
+mod cashiers;
 mod owed_people;
 mod imported_files;
 mod ended_calls;

@@ -4,13 +4,13 @@ use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
 
-const CFO: &str = "user a who=cfo +guarded=amount";
+pub(crate) const CFO: &str = "user a who=cfo +guarded=amount";
 const PAY: &str = "job pay -> e\nend e";
 const REJECTED: &str = "[= decision = \"reject\"]";
 /// Finance sends the request back, and the initiator makes it 90,000.
 const RAISED: &str = "complete f user=fin decision=reject; complete d user=ines $amount=90000";
 
-fn state_after(process: &str, acts: &str) -> String {
+pub(crate) fn state_after(process: &str, acts: &str) -> String {
     let mut family = Family::start(process, IDLE);
     let printed = family.caller(acts);
     assert!(!printed.starts_with('!'), "{printed}");
@@ -190,7 +190,7 @@ fn a_called_correction_may_change_the_amount_and_send_its_mail() {
     assert_eq!(family.state(), "a");
 }
 
-const CASHIER: &str = "<userTask id='c' quorate:assignee='hal' quorate:pays='true'/>";
+pub(crate) const CASHIER: &str = "<userTask id='c' quorate:assignee='hal' quorate:pays='true'/>";
 
 #[test]
 fn a_cashier_waits_for_the_guard_after_an_earlier_reject() {
@@ -204,10 +204,12 @@ fn a_cashier_waits_for_the_guard_after_an_earlier_reject() {
 }
 
 #[test]
-fn a_cashier_on_the_way_back_waits_for_the_guard() {
-    let process = confirmed(&format!("{CASHIER}\nflow c -> f"), "c");
-    let acts = format!("complete a user=cfo; complete c user=hal; {RAISED}");
-    assert_eq!(state_after(&process, &acts), "a");
+fn a_cashier_on_the_way_back_pays_no_other_amount() {
+    let mut family = Family::start(&confirmed(&format!("{CASHIER}\nflow c -> f"), "c"), IDLE);
+    says(
+        &family.caller(&format!("complete a user=cfo; complete c user=hal; {RAISED}")),
+        "! FIELD_NOT_ALLOWED",
+    );
 }
 
 #[test]
@@ -218,47 +220,20 @@ fn a_reroute_to_where_the_token_is_sets_its_variables() {
     assert_eq!(state_after(&process, &format!("{reroute} $amount=90000")), "a");
 }
 
-/// The cashier in one branch, and in another the CFO and these nodes, from `b` to the join `j`.
-fn beside_a_cashier(other: &str) -> String {
-    format!(
-        "start s -> k\nand k -> z, a\nuser z assignee=zed -> c\n{CASHIER}\nflow c -> j
-        {CFO} -> b\n{other}\nand j -> e\nend e outcome=e"
-    )
-}
-
 #[test]
-fn a_cashier_waits_while_another_branch_asks_its_guard_again() {
-    let process = beside_a_cashier("user b assignee=bob -> j");
-    let raised = "complete b user=bob $amount=90000";
-    for acts in [format!("complete z user=zed; {raised}"), format!("{raised}; complete z user=zed")]
-    {
-        let mut family = Family::start(&process, IDLE);
-        family.caller(&format!("complete a user=cfo; {acts}"));
-        assert!(family.caller("complete c user=hal").starts_with('!'), "{acts}");
-        family.caller("complete a user=cfo; complete b user=bob; complete c user=hal");
-        assert_eq!(family.state(), "completed e", "{acts}");
-    }
-}
+fn lines_do_not_read_the_approval_of_a_tier_that_the_new_amount_leaves_out() {
+    let tiers = "xor x -> a [= amount > 1000], m default\nuser m who=mia +guarded=amount -> g";
+    let either = "[= decisions.a = \"approve\" or decisions.m = \"approve\"]";
+    let first = "complete d user=ines; complete m user=mia";
 
-#[test]
-fn a_cashier_does_not_begin_beside_a_refusal() {
-    let lines = "user b assignee=bob -> n\nuser n assignee=nia -> x
-        xor x -> no [= decisions.b = \"reject\"], j default\nend no outcome=no rejected";
-    for (word, pays) in [("approve", true), ("reject", false)] {
-        let mut family = Family::start(&beside_a_cashier(lines), IDLE);
-        family.caller(&format!(
-            "complete a user=cfo; complete b user=bob decision={word}; complete z user=zed"
-        ));
-        assert_eq!(!family.caller("complete c user=hal").starts_with('!'), pays, "{word}");
-    }
-}
+    let lines =
+        format!("{tiers}\n{CFO} -> g\nxor g -> f {either}, no default\nend no outcome=no rejected");
+    let process = with_draft(&lines).replace("end e", "end e outcome=e");
+    let again = format!("{first}; {RAISED}; complete a user=cfo");
+    assert_eq!(state_after(&process, &format!("{again} decision=reject")), "rejected no");
+    assert_eq!(state_after(&process, &format!("{again}; complete f user=fin")), "pay");
 
-#[test]
-fn a_cashier_is_not_left_with_an_amount_that_the_lines_lead_away_from() {
-    let process = format!(
-        "start s -> a\n{CFO} -> x\nxor x -> c [= amount < 500], wire default\n{CASHIER}\nflow c -> e
-        job wire -> e\nend e"
-    );
-    let acts = "complete a user=cfo; set $amount=90000; complete a user=cfo";
-    assert_eq!(state_after(&process, acts), "wire");
+    let lines =
+        format!("{}\n{CFO} -> f\nxor g -> f {either}, a default", tiers.replace("-> a", "-> g"));
+    assert_eq!(state_after(&with_draft(&lines), &format!("{first}; {RAISED}")), "a");
 }

@@ -40,3 +40,58 @@ fn a_second_refusal_takes_the_line_that_the_first_has_taken() {
         assert_eq!(family.state(), "d", "{back}");
     }
 }
+
+/// The nodes `a` and `b`, whose tasks are decided by `first`. Finance returns to `a`, which is decided by `again`.
+fn back_over(nodes: &str, first: &str, again: &str) -> Family {
+    let mut family = Family::start(
+        &format!("start s -> a\n{nodes} -> f\nuser f assignee=fin -> pay\n{PAY}"),
+        IDLE,
+    );
+    family.caller(&format!("{first}; return f user=fin to=a resubmit=straight_back; {again}"));
+    family
+}
+
+#[test]
+fn an_approval_counts_twice_only_while_its_person_stands_by_it() {
+    let nodes = "user a +mode=vote +passAt=2 who=u1,u2,u3 -> b\nuser b who=u1 +dedupe=adjacent";
+    let first = "complete a user=u1; complete a user=u2";
+    assert_eq!(back_over(nodes, first, first).state(), "f");
+    let others = "complete a user=u2; complete a user=u3";
+    assert_eq!(back_over(nodes, first, others).state(), "b");
+    assert_eq!(
+        back_over(nodes, first, &format!("complete a user=u1 decision=reject; {others}")).state(),
+        "b"
+    );
+}
+
+#[test]
+fn a_task_for_the_handler_of_another_goes_to_the_new_one() {
+    let nodes = "user a assignee=ann -> b\nuser b who.handlerOf=a";
+    let first = "complete a user=ann; complete b user=ann";
+    assert_eq!(back_over(nodes, first, "complete a user=ann").state(), "f");
+    let mut family = back_over(nodes, first, "transfer a user=ann to=bob; complete a user=bob");
+    family.caller("complete b user=bob");
+    assert_eq!(family.state(), "f");
+}
+
+#[test]
+fn another_word_names_other_people() {
+    let process = format!(
+        "start s -> a\nuser a who=mia +words=escalate -> v
+        user v assignee==if~decisions.a=\"escalate\"~then~\"cfo\"~else~\"lea\" -> pay\n{PAY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete a user=mia; return v user=lea to=a resubmit=straight_back");
+    family.caller("complete a user=mia decision=escalate");
+    assert!(family.caller("complete v user=lea").starts_with('!'));
+    family.caller("complete v user=cfo");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_field_that_a_task_names_was_seen_while_it_was_empty() {
+    let nodes = "user a assignee=ines -> b\nuser b who=cfo field=iban:read";
+    let first = "complete a user=ines; complete b user=cfo";
+    assert_eq!(back_over(nodes, first, "complete a user=ines $iban=7").state(), "b");
+    assert_eq!(back_over(nodes, first, "complete a user=ines $note=7").state(), "f");
+}
