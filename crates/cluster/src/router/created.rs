@@ -190,7 +190,7 @@ mod tests {
 
     #[test]
     fn a_tenant_that_has_not_woken_may_need_any_node() {
-        let seats = vec![Seats { now: [1, 2, 3].into(), next: None }];
+        let seats = vec![Seats { now: [1, 2, 3].into(), ..Seats::default() }];
         let layout = Layout { seats, ..Layout::default() };
         let allows = |layout, stopped: &[NodeId]| {
             check_without(1, layout, &[1, 2, 3, 4, 5], |it| !stopped.contains(&it)).is_ok()
