@@ -107,6 +107,9 @@ pub(crate) fn stops_work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
 
 /// Checks open work again: all of it after a step that has changed variables, and payments while a refusal stands.
 pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
+    if !open_work::may_exist(ctx) {
+        return;
+    }
     let mut work = BTreeSet::from_iter(with_other_values(ctx, before));
     if !refusals::standing(ctx, None).is_empty() {
         work.extend(
@@ -126,11 +129,6 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
     let state = ctx.state();
     if !(rests::may_be_outdated(ctx) || state.parent().is_some())
         || state.changed_since(before.revision()).next().is_none()
-    {
-        return Vec::new();
-    }
-    let cashiers = open_work::cashiers(ctx);
-    if (cashiers.is_empty() && state.activities().sum(Measure::Jobs) == 0)
         || (state.parent().is_none() && rests::outdated(ctx, None).is_empty())
     {
         return Vec::new();
@@ -140,7 +138,7 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
             state.job(**id).is_some_and(|job| job.handler.is_none() && job.continues.is_none());
         is_work && before.job(**id).is_some() && super::goes_out(&ctx.element(it.element).kind)
     });
-    jobs.map(|(id, it)| (*id, it.branch, it.element)).chain(cashiers).collect()
+    jobs.map(|(id, it)| (*id, it.branch, it.element)).chain(open_work::cashiers(ctx)).collect()
 }
 
 /// Keeps an instance without tokens from ending as approved at an element. True if it did.

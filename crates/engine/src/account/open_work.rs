@@ -17,9 +17,19 @@ use crate::key::LocalId;
 /// An activity, with its branch and its element.
 pub(super) type Work = (LocalId, LocalId, ElementIndex);
 
+fn is_cashier(element: &Element) -> bool {
+    matches!(element.kind, ElementKind::UserTask(_)) && pays(element)
+}
+
+/// False if there is none. Ask this first: the search for a refusal can read a whole family.
+pub(super) fn may_exist(ctx: &Ctx<'_>) -> bool {
+    let open = ctx.state().activities();
+    open.sum(Measure::Jobs) > 0
+        || (open.sum(Measure::Tasks) > 0 && ctx.model.definition().elements.iter().any(is_cashier))
+}
+
 /// The open tasks that pay.
 pub(super) fn cashiers(ctx: &Ctx<'_>) -> Vec<Work> {
-    let is_cashier = |it: &Element| matches!(it.kind, ElementKind::UserTask(_)) && pays(it);
     if !ctx.model.definition().elements.iter().any(is_cashier) {
         return Vec::new();
     }
@@ -65,7 +75,7 @@ pub(super) fn cancel(ctx: &mut Ctx<'_>, id: LocalId, branch: LocalId) {
 
 /// Makes it wait for other branches, if new work would.
 pub(crate) fn take_back(ctx: &mut Ctx<'_>, before: &Instance) {
-    if !elsewhere::may_hold_up(ctx) {
+    if !may_exist(ctx) || !elsewhere::may_hold_up(ctx) {
         return;
     }
     for (id, branch, element) in untouched(ctx, before) {
