@@ -97,6 +97,10 @@ fn items_of<'t>(task: &'t Task, unit: &'t ItemUnit) -> impl Iterator<Item = &'t 
     items.filter(|it| it.state != ItemState::Closed(ClosedHow::Removed))
 }
 
+fn returns(item: &WorkItem) -> bool {
+    matches!(&item.state, ItemState::Decided { decision: Some(word), .. } if word == RETURN)
+}
+
 /// The people whose approvals are missing, if the votes do not carry the approval of a task.
 fn unapproved(rules: &Approval, task: &Task, done: &Done) -> Option<Vec<String>> {
     // A deadline speaks only for those whose turn it was.
@@ -121,12 +125,21 @@ fn unapproved(rules: &Approval, task: &Task, done: &Done) -> Option<Vec<String>>
     let yes: Vec<&ItemUnit> =
         units.iter().copied().filter(|it| items_of(task, it).all(approves)).collect();
     let count = |units: &[&ItemUnit]| units.len() as u64;
+    let keeps_returns = rules.back.strategy == ReturnStrategy::LastSubmitter;
+    let needs_all =
+        rules.mode == Mode::All || (rules.mode == Mode::Any && rules.participants.is_empty());
     let is_enough = match rules.mode {
         _ if units.is_empty() => true,
-        // The file says that a return does not count if the last one approves.
-        Mode::All if !has_lead && rules.back.strategy == ReturnStrategy::LastSubmitter => {
-            let returns = |it: &WorkItem| matches!(&it.state, ItemState::Decided { decision: Some(word), .. } if word == RETURN);
+        // The file says that a return does not count if the last named participant approves.
+        _ if !has_lead && keeps_returns && needs_all => {
+            let named =
+                units.iter().flat_map(|it| items_of(task, it)).filter(|it| it.added.is_none());
+            let spoken = named.filter_map(|it| match it.state {
+                ItemState::Decided { revision, .. } => Some((revision, it)),
+                _ => approves(it).then_some((u64::MAX, it)),
+            });
             !yes.is_empty()
+                && spoken.max_by_key(|it| it.0).is_none_or(|it| !returns(it.1))
                 && units.iter().all(|it| yes.contains(it) || items_of(task, it).any(returns))
         }
         Mode::All if !has_lead => yes.len() == units.len(),

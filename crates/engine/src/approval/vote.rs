@@ -168,7 +168,9 @@ fn count(rules: &Approval, task: &Task) -> Option<Verdict> {
         Mode::All if planted::has(planted::Lapse::OneVoteForAll) => {
             first_decision(rules, task, counts)
         }
-        Mode::All => tally.all(rules.wait_all),
+        Mode::All => tally
+            .all(rules.wait_all)
+            .filter(|_| tally.rejected.units > 0 || !ends_with_return(rules, task, counts)),
         Mode::Vote { pass_at, reject_at } => {
             let named = Tally::among(rules, task, |unit| !is_added(task, unit));
             let by_named = (named.everybody().units > 0).then(|| named.vote(pass_at, reject_at));
@@ -183,6 +185,17 @@ fn count(rules: &Approval, task: &Task) -> Option<Verdict> {
             }
         }
     }
+}
+
+/// True if the last named participant to decide wants to return. Nobody who was added overrules that.
+fn ends_with_return(rules: &Approval, task: &Task, counts: VotePart) -> bool {
+    let deciding = task.units.iter().filter(|unit| unit.part == counts);
+    let items = deciding.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
+    let named = items.filter_map(|item| match item.state {
+        ItemState::Decided { revision, .. } if item.added.is_none() => Some((revision, item)),
+        _ => None,
+    });
+    named.max_by_key(|it| it.0).is_some_and(|it| wants_return(rules, it.1))
 }
 
 /// The result if everybody who has not decided approves.
@@ -207,7 +220,7 @@ fn approved(task: &Task, these: impl Fn(&WorkItem) -> bool) -> Task {
             decision: Some(APPROVE.to_owned()),
             opinion: None,
             at,
-            revision: 0,
+            revision: u64::MAX,
             carried: None,
         };
     }

@@ -204,3 +204,31 @@ fn a_waiver_is_for_the_values_of_its_time() {
         says(&after(&process, &format!("{waived}; {again}")), wanted);
     }
 }
+
+/// After these acts, the request is paid only once the last of these people has approved at `a`.
+#[track_caller]
+fn is_paid_after(process: &str, acts: &str, people: &[&str]) {
+    let mut acts = acts.to_owned();
+    for person in people {
+        says(&after(process, &acts), "= a");
+        acts = format!("{acts}; complete a user={person}");
+    }
+    says(&after(process, &acts), "= pay");
+}
+
+#[test]
+fn an_added_approver_does_not_overrule_a_return() {
+    let process = |people: &str| {
+        format!(
+            "start s -> a\nuser a {people} back.strategy=last_submitter -> pay\njob pay -> e\nend e"
+        )
+    };
+    let (added, back) =
+        ("start by=ines; add a user=ann who=x at=parallel", "return a to=initiator");
+    for people in ["assignee=ann", "who=ann +mode=all"] {
+        is_paid_after(&process(people), &format!("{added}; {back} user=ann"), &["x", "ann"]);
+    }
+    let two = process("who=ann,u2 +mode=all");
+    is_paid_after(&two, &format!("{added}; complete a user=u2; {back} user=ann"), &["x", "ann"]);
+    is_paid_after(&two, &format!("{added}; {back} user=ann"), &["u2", "x"]);
+}
