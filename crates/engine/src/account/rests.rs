@@ -14,6 +14,7 @@ use super::words::{EVERY, is_approval};
 use super::{
     Entry, LateChange, Point, called, calls, can_approve, choices, derived, locals, times, way,
 };
+use crate::approval::earlier_steps;
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -268,7 +269,16 @@ fn of_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, waived: u64) -> Vec<Ar
 /// Does the same as [`of_choice`] for the people that the rules of a node chose last.
 pub(crate) fn of_people(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Vec<Arc<str>> {
     let opening = ctx.state().account().opening(node);
-    opening.map(|it| of_choice(ctx, branch, node, it.chosen_at, false)).unwrap_or_default()
+    let chosen =
+        opening.into_iter().flat_map(|it| of_choice(ctx, branch, node, it.chosen_at, false));
+    chosen.chain(of_removals(ctx, branch, node, 0)).collect()
+}
+
+/// The variables that outdate the removal of an approver. It was for the values of its time, like a vote.
+fn of_removals(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, waived: u64) -> Vec<Arc<str>> {
+    let removals = ctx.state().removals_at((branch, node));
+    let changed = removals.flat_map(|at| changed(ctx.state(), branch, at.max(waived), 0));
+    changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).collect()
 }
 
 /// The approvals of people at a visit. What the initiator does with her own request is none, unless
@@ -329,6 +339,8 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         chosen.extend(of_choice(ctx, branch, node, since.max(waived), was_skipped));
     }
     let Some(done) = done else { return chosen };
+    chosen.extend(of_removals(ctx, branch, node, waived));
+    chosen.extend(of_earlier_steps(ctx, branch, visit, waived));
     // What people saw or sent may have been the task's own, and not have come to the process.
     if waived == 0
         && source.parent.is_none()
@@ -356,6 +368,15 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         .chain(is_silent.then_some(done.revision))
         .flat_map(|vote| changed(state, branch, vote.min(shown_at).max(waived), vote));
     changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).chain(chosen).collect()
+}
+
+/// The variables that outdate a temporary step of an earlier round. One behind the node is asked again by itself
+/// when the token leaves.
+fn of_earlier_steps(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, waived: u64) -> Vec<Arc<str>> {
+    let steps = earlier_steps(ctx.state(), branch, visit).into_iter();
+    let votes = steps.filter(|(step, _)| step.before || visit.left > 0).map(|it| it.1);
+    let changed = votes.flat_map(|vote| changed(ctx.state(), branch, vote.max(waived), vote));
+    changed.filter(|it| outdates(ctx, visit.element, it)).map(|it| it.name).collect()
 }
 
 /// The variables that have changed since a call opened, and that concern the people of the called process.

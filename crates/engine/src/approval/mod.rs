@@ -4,6 +4,7 @@
 mod acknowledge;
 mod reopened_task;
 mod approvers;
+mod added_before;
 mod copies;
 mod decide;
 pub(crate) mod verdict;
@@ -27,6 +28,7 @@ pub(crate) use acknowledge::{
     acknowledge_by_deciding, acknowledge_due, acknowledge_overdue, acknowledge_start,
     await_acknowledge,
 };
+pub(crate) use added_before::still_owed;
 pub(crate) use approvers::{add_approver, remove_approver};
 pub(crate) use comments::{comment, drop_draft, mark_read, save_draft};
 pub(crate) use copies::{copies_at, copies_at_end, copies_decided, read_copy, send_copy};
@@ -44,7 +46,7 @@ pub(crate) use remind::remind;
 pub(crate) use reopened_task::{anew, before, interrupted, of_people, put_aside};
 pub(crate) use runs::add_run;
 pub(crate) use signature::{check_signature, sign};
-pub(crate) use steps::{insert_step, open_step, remove_step, step_of};
+pub(crate) use steps::{earlier_steps, insert_step, open_step, remove_step, step_of};
 pub(crate) use vote::{turns, verdict};
 
 pub(crate) use crate::account::words::is_approval;

@@ -8,14 +8,14 @@ use bpmn::{Approval, ElementIndex};
 use super::absent_holder::{keep_place, tell_if_nobody_can};
 use super::decide::{change_item, go_on, leave};
 use super::outdated_votes::{note_what_is_seen, what_changed};
-use super::vote;
+use super::{added_before, is_approval, vote};
 use crate::account::rests;
 use crate::ctx::Ctx;
 use crate::event::{
     Automatic, BranchReadmitted, ClosedHow, IncidentCode, ItemChange, ItemUnit, NewItem,
     NodePassed, TaskData, TaskOpened, TaskOrigin,
 };
-use crate::instance::{ItemState, Task, WorkItem};
+use crate::instance::{AddedApprover, ItemState, Task, WorkItem};
 use crate::key::LocalId;
 use crate::people::{CantFind, Found, Opening, Outright, UnitSpec, participants};
 
@@ -37,18 +37,29 @@ pub(crate) fn open(
         ctx.emit(BranchReadmitted { branch, readmission: again.clone() });
     }
     let vote = readmission.as_ref().and_then(|it| it.vote.as_deref());
-    let again = vote.and_then(|vote| asked_again(ctx, branch, element, rules, data, vote));
+    let added = added_before::still_owed(ctx, branch, element);
+    let again = vote.and_then(|vote| {
+        let mut vote = vote.clone();
+        added_before::join(&mut vote, &added, data);
+        asked_again(ctx, branch, element, rules, data, vote)
+    });
     let mut specs = Vec::new();
     let found = match again {
         Some(found) => found,
         None => match participants(ctx, branch, element, rules) {
-            Ok(Found { automatic: Some(outright), .. }) => {
+            Ok(Found { automatic: Some(outright), .. })
+                if added.is_empty() || !needs_added(&outright) =>
+            {
                 pass(ctx, branch, element, outright);
                 return None;
             }
             Ok(found) => {
                 specs = found.units;
-                drafted(ctx, element, rules, data, &specs)
+                let named = match found.automatic {
+                    Some(_) if specs.is_empty() => Ok(nobody()),
+                    _ => drafted(ctx, element, rules, data, &specs),
+                };
+                named.and_then(|draft| with_added(ctx, element, draft, &added, data))
             }
             Err(why) => Err(why),
         },
@@ -70,6 +81,37 @@ pub(crate) fn open(
     }
     tell_if_nobody_can(ctx, task);
     Some(task)
+}
+
+/// True if a rule approves for those who are named. It does not speak for an added approver.
+fn needs_added(outright: &Outright) -> bool {
+    outright.why != Automatic::Skipped && is_approval(outright.decision.as_deref())
+}
+
+fn nobody() -> Task {
+    Task { items: BTreeMap::new(), units: Vec::new(), origin: TaskOrigin::Flow }
+}
+
+/// A new task, with the approvers who were added to an earlier one.
+fn with_added(
+    ctx: &Ctx<'_>,
+    element: ElementIndex,
+    mut draft: Task,
+    added: &[AddedApprover],
+    data: &TaskData,
+) -> Result<Task, CantFind> {
+    let joined = added_before::join(&mut draft, added, data);
+    let draft = seated(ctx, element, draft, joined);
+    if !added.is_empty() && !draft.items.values().any(|it| it.is_pending()) {
+        let people: Vec<&str> = added.iter().map(|it| it.person.as_str()).collect();
+        let message = format!(
+            "nobody who was added to this task before ({}) can be asked now; mend the directory \
+             and resolve this incident, or reroute the token past this node",
+            people.join(", ")
+        );
+        return Err((IncidentCode::NoParticipant, message));
+    }
+    Ok(draft)
 }
 
 /// Passes a node without a task.
@@ -121,7 +163,7 @@ pub(crate) fn drafted(
         let message = "nobody takes part; name participants, or say in onEmpty what happens";
         return Err((IncidentCode::NoParticipant, message.to_owned()));
     }
-    let mut draft = Task { items: BTreeMap::new(), units: Vec::new(), origin: TaskOrigin::Flow };
+    let mut draft = nobody();
     for (spec, id) in specs.iter().zip((1..).map(LocalId)) {
         let mut item = WorkItem::of(data_of(data, spec));
         item.has_veto = spec.inherits_veto
@@ -151,9 +193,8 @@ fn asked_again(
     element: ElementIndex,
     rules: &Approval,
     data: &TaskData,
-    vote: &Task,
+    mut draft: Task,
 ) -> Option<Result<Task, CantFind>> {
-    let mut draft = vote.clone();
     for item in draft.items.values_mut() {
         let item = Arc::make_mut(item);
         if what_changed(ctx, branch, element, item).is_some() {

@@ -220,29 +220,47 @@ fn outdated_steps(
     before: bool,
 ) -> Vec<InsertedStep> {
     let state = ctx.state();
-    if state.visits(node) < 2
+    let Some(visit) = state.branch(branch).path.last().filter(|it| it.element == node) else {
+        return Vec::new();
+    };
+    let is_outdated = |vote: u64| {
+        rests::changed(state, branch, vote, vote).iter().any(|it| {
+            rests::outdates(ctx, node, it) || (it.is_by_initiator && rests::saw(ctx, node, it))
+        })
+    };
+    let steps = earlier_steps(state, branch, visit).into_iter();
+    steps
+        .filter(|(it, vote)| it.before == before && is_outdated(*vote))
+        .map(|it| it.0.clone())
+        .collect()
+}
+
+/// The steps that a visit relies on, because they were taken at an earlier visit of its node and not since. Each
+/// comes with the vote whose values it has approved.
+pub(crate) fn earlier_steps<'s>(
+    state: &'s Instance,
+    branch: LocalId,
+    present: &Visit,
+) -> Vec<(&'s InsertedStep, u64)> {
+    let node = present.element;
+    if present.number < 2
         || !state.account().has_changes()
+        || !state.account().may_have_taken_steps()
         || repetition::is_run(state, branch, node)
     {
         return Vec::new();
     }
-    let present = state.branch(branch).path.last().map(|it| it.number);
     let visits = state.visits_that_stand().into_iter().map(|(_, it)| it);
     let mut visits: Vec<&Visit> =
         visits.filter(|it| it.element == node && !it.steps.is_empty()).collect();
     visits.sort_by_key(|it| std::cmp::Reverse(it.number));
     let (mut known, mut found) = (Vec::from_iter(state.inserted().values()), Vec::new());
     for visit in visits {
-        let votes = visit.decided.iter().map(|it| it.revision);
-        let is_outdated = if before { votes.min() } else { votes.max() }.is_some_and(|vote| {
-            rests::changed(state, branch, vote, vote).iter().any(|it| {
-                rests::guards(ctx, node, &it.name)
-                    || (it.is_by_initiator && rests::saw(ctx, node, it))
-            })
-        });
-        for (_, step) in visit.steps.iter().filter(|(_, it)| it.before == before) {
-            if is_outdated && Some(visit.number) != present && !known.contains(&step) {
-                found.push(step.clone());
+        for (_, step) in &visit.steps {
+            let votes = visit.decided.iter().map(|it| it.revision);
+            let vote = if step.before { votes.min() } else { votes.max() };
+            if visit.number < present.number && !known.contains(&step) {
+                found.extend(vote.map(|vote| (step, vote)));
             }
             known.push(step);
         }

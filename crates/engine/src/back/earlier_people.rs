@@ -11,14 +11,11 @@ use crate::instance::Task;
 use crate::people;
 
 /// The same when the engine asks again by itself. A new value is for those whom the rules mean, so these search
-/// again if somebody else has decided, unless that would drop an added approver.
+/// again if somebody else has decided.
 pub(super) fn for_new_value(ctx: &Ctx<'_>, spot: Spot, rules: &Approval) -> Option<Arc<Task>> {
     let (vote, visit) = (of(ctx, spot, rules)?, spot.visit(ctx.state()));
-    let holders: Vec<String> =
-        vote.items.values().filter_map(|it| it.data.assignee.clone()).collect();
     let stays = visit.done.is_none()
-        || vote.items.values().any(|it| it.added.is_some())
-        || !people::mean_others_than(ctx, (spot.branch, visit.element), rules, &holders);
+        || !people::mean_others_than(ctx, (spot.branch, visit.element), rules, &vote);
     stays.then_some(vote)
 }
 

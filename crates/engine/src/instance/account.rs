@@ -17,8 +17,8 @@ use super::{
 use crate::command::DefinitionRef;
 
 use crate::event::{
-    ActivityEvent, AssignedHow, BackEvent, BackKind, CallEvent, DebtKind, Event, IncidentEvent,
-    ItemChange, ItemChanged, NoteEvent, OutcomeClass, Renumbering, TaskEvent, TaskOrigin,
+    ActivityEvent, AssignedHow, BackEvent, BackKind, CallEvent, ClosedHow, DebtKind, Event,
+    IncidentEvent, ItemChange, ItemChanged, NoteEvent, OutcomeClass, TaskEvent, TaskOrigin,
     ThrowEvent, TokenEvent, VariableEvent,
 };
 use crate::is_refusal;
@@ -30,9 +30,12 @@ const KEPT_BYTES_MAX: usize = 512;
 const DIGEST: &str = "\0sha256:";
 
 mod imported;
+mod people;
+mod renumber;
 mod rule_book;
 
 pub use imported::ImportOrigin;
+pub(crate) use people::AddedApprover;
 
 /// The account of an instance. Its numbers are revisions.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -85,6 +88,7 @@ struct Seldom {
     asked_again: BTreeSet<ElementIndex>,
     /// When an administrator passed over a node that has not opened since.
     passed_over: BTreeMap<ElementIndex, u64>,
+    people: people::People,
     imported: Option<ImportOrigin>,
     rules: Option<Arc<rule_book::RuleBook>>,
 }
@@ -234,6 +238,11 @@ impl Account {
         self.seldom.as_ref().and_then(|it| it.late_steps.get(&step).copied()).unwrap_or(0)
     }
 
+    /// False if no temporary step has had a task yet.
+    pub(crate) fn may_have_taken_steps(&self) -> bool {
+        self.seldom.as_ref().is_some_and(|it| !it.late_steps.is_empty())
+    }
+
     /// True if a work item has got another holder since it was last reminded.
     pub(crate) fn has_new_holder(&self, item: LocalId) -> bool {
         self.seldom.as_ref().is_some_and(|it| it.handed_on.contains(&item))
@@ -250,29 +259,6 @@ impl Account {
 
     fn seldom(&mut self) -> &mut Seldom {
         Arc::make_mut(self.seldom.get_or_insert_default())
-    }
-
-    pub(super) fn renumber(&mut self, new: &Renumbering) {
-        let nodes = self.nodes.iter().filter_map(|(node, it)| Some((new.element(*node)?, *it)));
-        self.nodes = Arc::new(nodes.collect());
-        if let Some(seldom) = self.seldom.as_mut().map(Arc::make_mut) {
-            let called = std::mem::take(&mut seldom.called).into_iter();
-            seldom.called =
-                called.filter_map(|(call, it)| Some((new.element(call)?, it))).collect();
-            let calls = std::mem::take(&mut seldom.broken_off).into_iter();
-            seldom.broken_off = calls
-                .filter_map(|((call, visit), it)| Some(((new.element(call)?, visit), it)))
-                .collect();
-            let moves = std::mem::take(&mut seldom.came_back).into_iter();
-            seldom.came_back = moves
-                .filter_map(|((node, visit), at)| Some(((new.element(node)?, visit), at)))
-                .collect();
-            let nodes = seldom.passed_over.iter();
-            seldom.passed_over =
-                nodes.filter_map(|(it, at)| Some((new.element(*it)?, *at))).collect();
-            seldom.asked_again =
-                seldom.asked_again.iter().filter_map(|it| new.element(*it)).collect();
-        }
     }
 }
 
@@ -388,7 +374,9 @@ impl Instance {
         match event {
             TaskEvent::Opened(it) if !matches!(it.origin, TaskOrigin::Inserted { .. }) => {
                 let readmission = self.branch(it.branch).readmission.as_ref();
-                self.enter_opening(it.element, readmission.is_none_or(|it| it.vote.is_none()));
+                let chooses = readmission.is_none_or(|it| it.vote.is_none());
+                self.enter_opening(it.element, chooses);
+                self.enter_seating((it.branch, it.element), chooses);
                 if let (TaskOrigin::Back(_), [only]) = (&it.origin, it.items.as_slice())
                     && self.initiator.is_some()
                     && self.initiator.as_ref()
@@ -399,7 +387,7 @@ impl Instance {
             }
             TaskEvent::NodePassed(it) => {
                 self.enter_opening(it.element, true);
-
+                self.enter_choice((it.branch, it.element));
                 self.enter_decision(it.decision.as_deref());
             }
             TaskEvent::ItemChanged(it) => self.enter_item(it),
@@ -444,6 +432,7 @@ impl Instance {
                     self.account.seldom().objected.insert(it.item);
                 }
             }
+            ItemChange::Closed(ClosedHow::Removed) => self.enter_removal(it.item, it.by.as_deref()),
             ItemChange::Passed(_) => self.enter_decision(None),
             ItemChange::Assigned(to) => {
                 self.enter_handing(it.item, to.how);
@@ -488,6 +477,8 @@ impl Instance {
     fn enter_end_of_task(&mut self, task: LocalId) {
         if let Some(TaskOrigin::Inserted { step }) = self.task(task).map(|it| &it.origin) {
             self.enter_waiting(*step, self.activities[&task].element);
+        } else {
+            self.enter_added(task);
         }
     }
 
@@ -541,6 +532,9 @@ impl Instance {
         }
         let (vote, person) = (self.revision, by.unwrap_or_default().into());
         let is_hers = is_submit || self.is_initiators(item, by);
+        if let Some(person) = by.filter(|_| is_hers && !is_own) {
+            self.enter_stand_in(id, person);
+        }
         self.account.writer = Some(Writer { vote, person, is_submit, is_again, is_hers });
     }
 

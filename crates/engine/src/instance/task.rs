@@ -141,6 +141,14 @@ impl WorkItem {
         owner.or(self.data.assignee.as_deref())
     }
 
+    /// Who has decided it, or else its owner, or else the absent person whom it is meant for.
+    pub(crate) fn person(&self) -> Option<&str> {
+        match &self.state {
+            ItemState::Decided { by, .. } if !by.is_empty() => Some(by),
+            _ => self.owner().or(self.substituted_from.as_deref()),
+        }
+    }
+
     /// True if somebody can act on it.
     #[must_use]
     pub fn is_open(&self) -> bool {

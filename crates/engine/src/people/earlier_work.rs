@@ -45,7 +45,10 @@ impl<'s> Passed<'s> {
     /// None if the person did not approve or reject: assistants only give opinions, and the
     /// submission of a request is not an approval.
     pub(super) fn voice_of(self, ctx: &Ctx<'_>, user: &str) -> Option<Voice> {
-        if ctx.state().initiator() == Some(user) && self.is_own_request(ctx, user) {
+        let state = ctx.state();
+        let is_hers =
+            state.initiator() == Some(user) || state.has_done_her_work(self.element(), user);
+        if is_hers && self.is_own_request(ctx, user) {
             return None;
         }
         if self.done.handlers.iter().all(|it| it != user) {
@@ -77,10 +80,10 @@ impl<'s> Passed<'s> {
         })
     }
 
-    /// True if what the initiator did there is the request, however the file names its person: the
-    /// word was `submit`, the node has no participants, or it is the first task and nobody else's.
-    fn is_own_request(self, ctx: &Ctx<'_>, initiator: &str) -> bool {
-        let mut own = self.visit.decided.iter().filter(|it| it.operator == initiator);
+    /// True if what the initiator or her stand-in did there is the request, however the file names its
+    /// person: the word was `submit`, the node has no participants, or it is the first task and nobody else's.
+    fn is_own_request(self, ctx: &Ctx<'_>, user: &str) -> bool {
+        let mut own = self.visit.decided.iter().filter(|it| it.operator == user);
         let units = self.done.vote.iter().flat_map(|vote| &vote.units);
         let is_alone = units.filter(|unit| unit.part != VotePart::Assist).count() < 2;
         let first = ctx.state().decisions().front().map(|it| it.element);

@@ -114,7 +114,7 @@ pub(crate) fn with_named<'t>(
 }
 
 /// A task that opens again goes to those whom a listener has named now, and not to others who had it before.
-/// A retract puts the task back as it was, and an added approver is never dropped.
+/// A retract puts the task back as it was.
 pub(crate) fn replace_earlier(
     ctx: &mut Ctx<'_>,
     branch: LocalId,
@@ -125,11 +125,9 @@ pub(crate) fn replace_earlier(
     else {
         return;
     };
-    let holders = Vec::from_iter(vote.items.values().filter_map(|it| it.data.assignee.clone()));
     if *kind != BackKind::Retract
         && matches!(with_named(ctx, branch, task), Cow::Owned(_))
-        && vote.items.values().all(|it| it.added.is_none())
-        && super::mean_others_than(ctx, (branch, element), task.rules(), &holders)
+        && super::mean_others_than(ctx, (branch, element), task.rules(), vote)
     {
         let readmission = Readmission { kind: *kind, vote: None };
         ctx.emit(BranchReadmitted { branch, readmission });

@@ -32,6 +32,7 @@ use crate::ctx::Ctx;
 use crate::data::form::lacks_fields;
 use crate::directory::Directory;
 use crate::event::{Automatic, IncidentCode};
+use crate::instance::Task;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
 
@@ -190,13 +191,13 @@ pub(crate) fn participants(
     Ok(Found { has_spared_initiator, ..found })
 }
 
-/// True if the rules of a node find somebody now, but not one of these people: a substitute, somebody who got the
-/// work from another, or one who is in another place of the directory now.
+/// True if the rules of a node find somebody now, but not one who has a named place in a task: a substitute,
+/// somebody who got the work from another, or one who is in another place of the directory now.
 pub(crate) fn mean_others_than(
     ctx: &Ctx<'_>,
     (branch, element): (LocalId, ElementIndex),
     rules: &Approval,
-    people: &[String],
+    task: &Task,
 ) -> bool {
     let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
     let Ok(Named { units, gaps, .. }) = named_people::units(&desk, rules) else { return false };
@@ -209,9 +210,10 @@ pub(crate) fn mean_others_than(
         }
         meant.extend(unit.users.iter().cloned().chain(members));
     }
+    let named = task.items.values().filter(|it| it.added.is_none());
     !meant.is_empty()
         && !gaps.iter().any(gaps::Gap::forbids_pass)
-        && people.iter().any(|it| !meant.contains(it))
+        && named.filter_map(|it| it.data.assignee.as_ref()).any(|it| !meant.contains(it))
 }
 
 /// Keeps only the first unit of each person, because nobody votes twice in one task.

@@ -205,6 +205,16 @@ fn a_waiver_is_for_the_values_of_its_time() {
     }
 }
 
+const ROOT: &str = "user=root groups=admin reason=r";
+
+/// A task `a` with these rules. Its reject leads straight to it again.
+fn asked_until_it_approves(rules: &str) -> String {
+    format!(
+        "start s -> a\nuser a {rules} -> x\nxor x -> a [= decision = \"reject\"], pay default
+        job pay -> e\nend e"
+    )
+}
+
 /// After these acts, the request is paid only once the last of these people has approved at `a`.
 #[track_caller]
 fn is_paid_after(process: &str, acts: &str, people: &[&str]) {
@@ -214,6 +224,109 @@ fn is_paid_after(process: &str, acts: &str, people: &[&str]) {
         acts = format!("{acts}; complete a user={person}");
     }
     says(&after(process, &acts), "= pay");
+}
+
+#[test]
+fn an_added_approver_stays_when_an_administrator_opens_the_task_again() {
+    for (at, order) in
+        [("before", ["x", "ann"]), ("after", ["ann", "x"]), ("parallel", ["ann", "x"])]
+    {
+        for (rules, moved) in [("assignee=ann", "reroute to="), ("who=ann,u2", "correct ")] {
+            let process = format!(
+                "start s -> a\nuser a {rules} -> pay\njob pay -> b\nuser b assignee=bob -> e\nend e"
+            );
+            let acts =
+                format!("start; add a user=ann who=x at={at}; {moved}b {ROOT}; {moved}a {ROOT}");
+            is_paid_after(&process, &acts, &order);
+        }
+    }
+}
+
+#[test]
+fn an_added_approver_stays_when_a_line_leads_back_to_the_task() {
+    let process = asked_until_it_approves("assignee=ann");
+    let refused = "start; add a user=ann who=x at=before; complete a user=x decision=reject";
+    is_paid_after(&process, refused, &["x", "ann"]);
+    let again = format!("{refused}; complete a user=x decision=reject");
+    is_paid_after(&process, &again, &["x", "ann"]);
+    let removed =
+        format!("{refused}; remove a who=x user=ann; complete a user=ann decision=reject");
+    is_paid_after(&process, &removed, &["ann"]);
+}
+
+#[test]
+fn an_added_approver_goes_when_an_earlier_task_is_done_again() {
+    let process = "start s -> d\nuser d assignee=ines -> a\nuser a assignee=ann -> x
+        xor x -> d [= decision = \"reject\"], pay default\njob pay -> e\nend e";
+    let acts = "start by=ines; complete d user=ines; add a user=ann who=x at=before; \
+                complete a user=x decision=reject; complete d user=ines";
+    is_paid_after(process, acts, &["ann"]);
+}
+
+#[test]
+fn an_added_approver_stays_when_other_people_are_chosen() {
+    let process = "start s -> a\nuser a assignee==boss +guarded=boss -> pay\njob pay -> e\nend e";
+    let acts = "start $boss=\"ann\"; add a user=ann who=x at=after; set $boss=\"cfo\"";
+    is_paid_after(process, acts, &["cfo", "x"]);
+}
+
+#[test]
+fn an_added_approver_is_asked_where_the_rules_would_pass_the_task_now() {
+    let process = "start s -> a\nuser a who.roles=cfo +onEmpty=pass -> pay\njob pay -> b
+        user b assignee=bob -> e\nend e";
+    let acts = format!(
+        "person bob; person x; person ann roles=cfo; start; add a user=ann who=x; person ann; \
+         reroute to=b {ROOT}; reroute to=a {ROOT}"
+    );
+    is_paid_after(process, &acts, &["x"]);
+}
+
+#[test]
+fn an_added_approver_is_not_asked_in_the_next_run() {
+    let process = "start s -> a\n<userTask id=\"a\" quorate:assignee=\"ann\">\
+        <multiInstanceLoopCharacteristics isSequential=\"true\"><loopCardinality>2</loopCardinality>\
+        </multiInstanceLoopCharacteristics></userTask>\nflow a -> pay\njob pay -> e\nend e";
+    is_paid_after(process, "start; add a user=ann who=x at=before", &["x", "ann", "ann"]);
+}
+
+#[test]
+fn a_stand_in_who_has_added_an_approver_is_not_asked_about_a_new_value() {
+    let process = task("guarded=\"amount\"", &["users=\"cfo\""], BUY);
+    let acts = "start $amount=100; transfer a user=cfo to=bob; add a user=bob who=x at=after; \
+                complete a user=bob; complete a user=x; complete b user=bob $amount=90000";
+    says(&after(&process, &format!("{acts}; complete a user=bob")), "! ");
+    is_paid_after(&process, acts, &["cfo", "x"]);
+}
+
+#[test]
+fn a_removed_approver_is_asked_about_a_new_value() {
+    let process = task("mode=\"all\" guarded=\"amount\"", &["users=\"ann, u2, cfo\""], BUY);
+    let removed = format!("start $amount=100; remove a who=cfo {ROOT}; complete a user=ann");
+    let passed = format!("{removed}; complete a user=u2");
+    says(&after(&process, &format!("{passed}; complete b user=bob $note=1")), "= pay");
+    let later = format!("{passed}; complete b user=bob $amount=90000");
+    is_paid_after(&process, &later, &["ann", "u2", "cfo"]);
+
+    let process = process.replace(BUY, "pay\njob pay -> e\nend e");
+    let while_open = format!("{removed}; complete a user=u2 $amount=90000");
+    is_paid_after(&process, &while_open, &["ann", "u2", "cfo"]);
+    let by_the_last = format!(
+        "start $amount=100; remove a who=cfo {ROOT}; remove a who=u2 {ROOT}; \
+         complete a user=ann $amount=90000"
+    );
+    is_paid_after(&process, &by_the_last, &["ann", "u2", "cfo"]);
+}
+
+#[test]
+fn an_added_approver_comes_back_for_a_new_value_only_if_an_administrator_has_removed_them() {
+    let process = task("guarded=\"amount\"", &["users=\"ann\""], BUY);
+    for (by, people) in [(ROOT, &["ann", "x"][..]), ("user=ann", &["ann"])] {
+        let acts = format!(
+            "start $amount=100; add a user=ann who=x at=after; remove a who=x {by}; \
+             complete a user=ann; complete b user=bob $amount=90000"
+        );
+        is_paid_after(&process, &acts, people);
+    }
 }
 
 #[test]
@@ -231,4 +344,30 @@ fn an_added_approver_does_not_overrule_a_return() {
     let two = process("who=ann,u2 +mode=all");
     is_paid_after(&two, &format!("{added}; complete a user=u2; {back} user=ann"), &["x", "ann"]);
     is_paid_after(&two, &format!("{added}; {back} user=ann"), &["u2", "x"]);
+}
+
+#[test]
+fn a_temporary_step_of_an_earlier_round_is_asked_about_a_new_value() {
+    let process =
+        "start s -> d\nuser d assignee=ines -> a\nuser a assignee=ann +guarded=amount -> x
+        xor x -> d [= decision = \"reject\"], pay default\njob pay -> e\nend e";
+    let acts = format!(
+        "start by=ines $amount=100; insert before=a who=cy {ROOT}; complete d user=ines; \
+         complete a user=cy; complete a user=ann decision=reject; complete d user=ines"
+    );
+    is_paid_after(process, &acts, &["ann"]);
+    is_paid_after(process, &format!("{acts}; complete a user=ann $amount=900"), &["cy", "ann"]);
+}
+
+#[test]
+fn a_draft_that_somebody_writes_for_the_initiator_is_not_their_approval() {
+    let process = "start s -> d\nuser d assignee=ines -> m\nuser m assignee=mia -> a
+        user a who=bob +dedupe=all -> pay\njob pay -> e\nend e";
+    let transferred = "start by=ines; transfer d user=ines to=bob; complete d user=bob";
+    let returned = format!("{transferred}; return m user=mia to=d; complete d user=bob");
+    let away = "person bob; person mia; person ines away=bob:0:60000; start by=ines; \
+                complete d user=bob";
+    for acts in [transferred, &returned, away] {
+        is_paid_after(process, &format!("{acts}; complete m user=mia"), &["bob"]);
+    }
 }

@@ -125,6 +125,21 @@ fn a_correction_names_a_step_that_has_approved_another_value() {
 }
 
 #[test]
+fn a_step_of_the_first_round_sees_what_is_changed_in_the_second() {
+    leads_to(
+        &["a"],
+        "loop, guarded",
+        "start by=ines $amount=100
+         insert before=a who=cy user=root groups=admin reason=search
+         complete draft user=ines
+         complete a user=cy decision=approve
+         complete a user=ann decision=reject
+         complete draft user=ines
+         complete a user=ann decision=approve $amount=900",
+    );
+}
+
+#[test]
 fn a_correction_of_one_part_of_a_split_flow_names_what_only_the_other_comes_to() {
     leads_to(
         &["s", "pay"],

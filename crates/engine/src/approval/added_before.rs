@@ -1,0 +1,92 @@
+//! Brings the approvers who were added to a task into the next task of the same node.
+//!
+//! They belong to the node until the lines lead to it again from an earlier task, or through a new fork or
+//! sub-process. So it does not matter what opens the task again, nor who else is in it then.
+
+use std::sync::Arc;
+
+use bpmn::ElementIndex;
+
+use crate::account::{self, Point};
+use crate::ctx::Ctx;
+use crate::event::{ItemUnit, TaskData, VotePart};
+use crate::instance::{AddedApprover, Task, WorkItem};
+use crate::key::LocalId;
+
+/// The added approvers whom the task that a branch is about to open has to ask.
+pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Vec<AddedApprover> {
+    let state = ctx.state();
+    let moved = state.branch(branch).readmission.as_ref();
+    let keeps_people = moved.is_some_and(|it| it.vote.is_some());
+    let is_within = |inner, outer| state.branches_around(inner).any(|it| it == outer);
+    let stays = |(then, it): &(LocalId, &AddedApprover)| {
+        let is_same_round = || {
+            (is_within(branch, *then) || is_within(*then, branch))
+                && !has_passed_earlier_task(ctx, branch, node, it.until)
+        };
+        !(it.is_waived && keeps_people) && (moved.is_some() || is_same_round())
+    };
+    state.added_at((branch, node)).filter(stays).map(|it| it.1.clone()).collect()
+}
+
+/// True if a branch has passed a task or call since a revision that the flow can come to before a node.
+fn has_passed_earlier_task(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> bool {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let earlier = account::can_reach(definition, definition.start.map(Point::In), Some(node));
+    account::current(definition, state, Some(branch)).into_iter().any(|spot| {
+        let visit = spot.visit(state);
+        visit.gave > since
+            && state.account().opening(visit.element).is_some_and(|it| it.at > since)
+            && earlier.contains(&Point::In(visit.element))
+    })
+}
+
+/// Gives each of them a work item in a task that is about to open, unless they have one. Returns these items.
+pub(super) fn join(draft: &mut Task, owed: &[AddedApprover], data: &TaskData) -> Vec<LocalId> {
+    let mut joined = Vec::new();
+    for approver in owed {
+        if draft.items.values().any(|it| is_for(it, &approver.person)) {
+            continue;
+        }
+        let id = LocalId(draft.items.keys().next_back().map_or(1, |it| it.0 + 1));
+        let data = TaskData {
+            assignee: Some(approver.person.clone()),
+            candidate_users: Vec::new(),
+            candidate_groups: Vec::new(),
+            ..data.clone()
+        };
+        let item = WorkItem {
+            substituted_from: approver.substituted_from.clone(),
+            has_veto: approver.has_veto,
+            added: Some(approver.added.clone()),
+            ..WorkItem::of(data)
+        };
+        draft.items.insert(id, Arc::new(item));
+        place(draft, id, approver);
+        joined.push(id);
+    }
+    joined
+}
+
+/// They share the vote of the same person as before. If that person takes no part now, they get their own.
+fn place(draft: &mut Task, id: LocalId, approver: &AddedApprover) {
+    let Task { items, units, .. } = draft;
+    let is_partner = |it: &LocalId| {
+        items[it].added.is_none() && approver.with.as_ref().is_some_and(|to| is_for(&items[it], to))
+    };
+    let mut deciding = units.iter_mut().filter(|it| it.part != VotePart::Assist);
+    match deciding.find_map(|unit| Some((unit.items.iter().position(is_partner)?, unit))) {
+        Some((at, unit)) if approver.is_before => unit.items.insert(at, id),
+        Some((_, unit)) => unit.items.push(id),
+        None => {
+            // As the only lead, they would decide in the place of those who are named.
+            let has_lead = units.iter().any(|it| it.part == VotePart::Lead);
+            let part = if has_lead { approver.part } else { VotePart::Voter };
+            units.push(ItemUnit { part, ..ItemUnit::of(id) });
+        }
+    }
+}
+
+fn is_for(item: &WorkItem, person: &str) -> bool {
+    [item.person(), item.substituted_from.as_deref()].contains(&Some(person))
+}

@@ -1,0 +1,157 @@
+//! What an instance remembers of the people of a node, beyond the end of one task: who was added, and that
+//! somebody was removed. It says nothing about who is owed; that depends on the way and on the values.
+
+use std::collections::BTreeSet;
+
+use bpmn::ElementIndex;
+use serde::{Deserialize, Serialize};
+
+use crate::event::{ClosedHow, Renumbering, TaskOrigin, VotePart};
+use crate::instance::{Added, Instance, ItemState, WorkItem};
+use crate::key::LocalId;
+
+/// A branch at a node.
+type Site = (LocalId, ElementIndex);
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct People {
+    /// The added approvers of tasks that have ended, and those whom an administrator has removed.
+    added: Vec<(Site, AddedApprover)>,
+    /// When an administrator removed an approver, until the rules choose the people again.
+    removals: Vec<(Site, u64)>,
+    /// Who has done work that was meant for the initiator, and where.
+    stand_ins: BTreeSet<(ElementIndex, String)>,
+}
+
+/// An approver who was added to an earlier task of a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AddedApprover {
+    /// The person who had the work item last.
+    pub(crate) person: String,
+    pub(crate) substituted_from: Option<String>,
+    pub(crate) added: Added,
+    pub(crate) has_veto: bool,
+    pub(crate) part: VotePart,
+    /// The person with whom they shared a vote. None if they had their own.
+    pub(crate) with: Option<String>,
+    /// True if they came before that person.
+    pub(crate) is_before: bool,
+    /// True if an administrator has removed them.
+    pub(crate) is_waived: bool,
+    /// When they were removed, or their task ended.
+    pub(crate) until: u64,
+}
+
+impl People {
+    pub(super) fn renumber(&mut self, new: &Renumbering) {
+        let keeps = |site: &mut Site| new.element(site.1).map(|node| site.1 = node).is_some();
+        self.added.retain_mut(|it| keeps(&mut it.0));
+        self.removals.retain_mut(|it| keeps(&mut it.0));
+        let stand_ins = std::mem::take(&mut self.stand_ins).into_iter();
+        self.stand_ins = stand_ins.filter_map(|(at, it)| Some((new.element(at)?, it))).collect();
+    }
+}
+
+impl Instance {
+    /// The approvers who were added to earlier tasks of a node, each with the branch of that task.
+    pub(crate) fn added_at(&self, site: Site) -> impl Iterator<Item = (LocalId, &AddedApprover)> {
+        let added = self.people().into_iter().flat_map(|it| &it.added);
+        added.filter(move |it| self.is_same_task(it.0, site)).map(|(site, it)| (site.0, it))
+    }
+
+    /// When an administrator removed approvers from the people that a node has now.
+    pub(crate) fn removals_at(&self, site: Site) -> impl Iterator<Item = u64> {
+        let removals = self.people().into_iter().flat_map(|it| &it.removals);
+        removals.filter(move |it| self.is_same_task(it.0, site)).map(|it| it.1)
+    }
+
+    /// True if somebody has ever done the work of the initiator at a node, however it came to them.
+    pub(crate) fn has_done_her_work(&self, node: ElementIndex, person: &str) -> bool {
+        self.people().is_some_and(|it| it.stand_ins.iter().any(|it| it.0 == node && it.1 == person))
+    }
+
+    fn people(&self) -> Option<&People> {
+        self.account.seldom.as_ref().map(|it| &it.people)
+    }
+
+    /// Each run of a repeated activity has people of its own.
+    fn is_same_task(&self, earlier: Site, now: Site) -> bool {
+        earlier.1 == now.1 && !self.is_of_another_run(earlier.0, now.0)
+    }
+
+    /// A task opens, and has the added approvers who are still owed. Removals last until the rules choose again.
+    pub(super) fn enter_seating(&mut self, site: Site, chooses: bool) {
+        if self.added_at(site).next().is_some() {
+            let mut added = std::mem::take(&mut self.account.seldom().people.added);
+            added.retain(|(at, it)| !self.is_same_task(*at, site) || (it.is_waived && !chooses));
+            self.account.seldom().people.added = added;
+        }
+        if chooses {
+            self.enter_choice(site);
+        }
+    }
+
+    /// The rules of a node have looked for people again.
+    pub(super) fn enter_choice(&mut self, site: Site) {
+        if self.removals_at(site).next().is_some() {
+            let mut removals = std::mem::take(&mut self.account.seldom().people.removals);
+            removals.retain(|it| !self.is_same_task(it.0, site));
+            self.account.seldom().people.removals = removals;
+        }
+    }
+
+    /// A task ends.
+    pub(super) fn enter_added(&mut self, id: LocalId) {
+        let Some(task) = self.task(id) else { return };
+        let items = task.units.iter().flat_map(|unit| &unit.items);
+        let added: Vec<_> = items.filter_map(|item| self.added_approver(*item)).collect();
+        if !added.is_empty() {
+            self.account.seldom().people.added.extend(added);
+        }
+    }
+
+    /// A work item is about to be removed. That waives it, unless the engine or whoever added it does so.
+    pub(super) fn enter_removal(&mut self, item: LocalId, by: Option<&str>) {
+        let Some(((id, removed), by)) = self.item(item).zip(by) else { return };
+        let decides = self.task(id).is_some_and(|task| {
+            !matches!(task.origin, TaskOrigin::Inserted { .. })
+                && task.unit_of(item).is_some_and(|it| it.part != VotePart::Assist)
+        });
+        if !decides || removed.added.as_ref().is_some_and(|it| it.by == by) {
+            return;
+        }
+        let open = &self.activities[&id];
+        let removal = ((open.branch, open.element), self.revision);
+        let added = self.added_approver(item);
+        let people = &mut self.account.seldom().people;
+        people.removals.push(removal);
+        people.added.extend(added.map(|(at, it)| (at, AddedApprover { is_waived: true, ..it })));
+    }
+
+    pub(super) fn enter_stand_in(&mut self, task: LocalId, person: &str) {
+        let node = self.activities[&task].element;
+        self.account.seldom().people.stand_ins.insert((node, person.to_owned()));
+    }
+
+    /// What is kept of an added approver. Nothing is of one who only assists, or who was removed.
+    fn added_approver(&self, item: LocalId) -> Option<(Site, AddedApprover)> {
+        let is_here = |it: &WorkItem| it.state != ItemState::Closed(ClosedHow::Removed);
+        let (id, own) = self.item(item).filter(|it| is_here(it.1))?;
+        let (added, task) = (own.added.clone()?, self.task(id)?);
+        let unit = task.unit_of(item).filter(|it| it.part != VotePart::Assist)?;
+        let named = unit.items.iter().position(|it| task.items[it].added.is_none());
+        let approver = AddedApprover {
+            person: own.person()?.to_owned(),
+            substituted_from: own.substituted_from.clone(),
+            added,
+            has_veto: own.has_veto,
+            part: unit.part,
+            with: named.and_then(|at| task.items[&unit.items[at]].person()).map(str::to_owned),
+            is_before: named.is_some_and(|at| unit.items[..at].contains(&item)),
+            is_waived: false,
+            until: self.revision,
+        };
+        let open = &self.activities[&id];
+        Some(((open.branch, open.element), approver))
+    }
+}
