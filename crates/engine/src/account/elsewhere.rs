@@ -24,7 +24,8 @@ use crate::{approval, is_refusal};
 /// The other tokens, as seen from work that is about to go out.
 struct Others {
     tokens: Vec<(LocalId, Point)>,
-    /// What lies behind the work. Waiting for any of it would never end. A reminder is at its activity.
+    /// What lies behind the work. Waiting for any of it would never end. A reminder is at its activity,
+    /// but a payment is no reminder.
     behind: BTreeSet<ElementIndex>,
     /// The places that they can come to without that.
     reach: BTreeSet<Point>,
@@ -33,7 +34,8 @@ struct Others {
 impl Others {
     fn of(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Self {
         let (state, definition) = (ctx.state(), ctx.model.definition());
-        let hosts = reminded(ctx, branch).into_iter().map(Point::In);
+        let hosts = reminded(ctx, branch).into_iter().filter(|_| !pays(ctx.element(element)));
+        let hosts = hosts.map(Point::In);
         let mut behind = still_to_come(definition, &[Point::In(element)]);
         behind.extend(can_reach(definition, hosts, None).into_iter().map(Point::element));
         let mut tokens = tokens(state);
@@ -154,7 +156,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
         || compensation::is_handler(state, branch)
         || !can_approve(definition, Point::In(element), None)
         || refusals::carries_one(ctx, branch, Point::In(element))
-        || is_of_timer(ctx, element)
+        || (is_of_timer(ctx, element) && !pays(ctx.element(element)))
     {
         return false;
     }

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use bpmn::ElementIndex;
 
 use super::{
-    Entry, Point, called, calls, can_approve, debts, elsewhere, locals, open_work, pays, refusals,
-    rests, tokens, waivers, way,
+    Entry, Point, called, calls, can_approve, debts, elsewhere, interrupted, locals, open_work,
+    pays, refusals, rests, tokens, waivers, way,
 };
 use crate::back::Spot;
 use crate::ctx::Ctx;
@@ -27,8 +27,10 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let mut found: Vec<Entry> =
         refusals::standing(ctx, to).into_iter().map(|it| it.entry).collect();
     found.extend(rests::outdated(ctx, to));
-    for spot in way::current(ctx.model.definition(), ctx.state(), to) {
+    let way = way::current(ctx.model.definition(), ctx.state(), to);
+    for &spot in &way {
         debts::at(ctx, spot, &mut found);
+        found.extend(interrupted::owed(ctx, spot, &way));
         found.extend(called::kept_there(ctx, spot));
     }
     found.extend(waivers::changed_by_steps(ctx));
@@ -72,7 +74,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
             ..Entry::new(DebtKind::Value, ctx.state(), spot, calls::OF_CALLERS)
         });
     }
-    let is_payment = pays(ctx.element(element)) && ctx.model.is_main(element);
+    let is_payment = pays(ctx.element(element));
     if is_payment {
         let mut beside = refusals::beside(ctx, branch);
         beside.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));

@@ -14,7 +14,9 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex, OnReject, Trigger};
 use expr::Value;
 
 use super::trail::{Trail, has_fallen_through};
-use super::{Entry, Point, called, can_approve, can_reach, concerns_handler, tokens, way};
+use super::{
+    Entry, Point, called, can_approve, can_reach, concerns_handler, interrupted, tokens, way,
+};
 use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -26,7 +28,7 @@ use crate::instance::{ActivityState, DECISION, Decision, Instance, Measure, Plac
 use crate::key::LocalId;
 use crate::model::Role;
 use crate::model::readers::{self, Carrier, Reader};
-use crate::{APPROVE, REJECT, approval, is_refusal};
+use crate::{APPROVE, REJECT, is_refusal};
 
 /// The decisions of this many other nodes are tried in every combination.
 const COMBINED_MAX: usize = 6;
@@ -478,7 +480,7 @@ pub(crate) fn keep_in(ctx: &mut Ctx<'_>, region: Option<LocalId>, activity: Opti
         Some(**id) == activity || below.contains(&state.branch(it.branch).region)
     });
     for task in ended.map(|(id, _)| *id).collect::<Vec<_>>() {
-        let word = approval::if_silence_approves(ctx, task);
+        let word = interrupted::word_of(ctx, task);
         if is_refusal(&word) {
             let (decision, automatic) = (Some(word), Some(Automatic::Deadline));
             let (opinion, by, is_vote, at) = (None, None, false, ctx.now);

@@ -25,6 +25,8 @@ struct Refused<'a> {
     end: &'a EndEvent,
     /// The refusals that lines on its way have read.
     refusals: Vec<Spot>,
+    /// False in a branch that an event has started beside the flow.
+    is_main: bool,
 }
 
 fn refusing<'a>(ctx: &Ctx<'a>, element: ElementIndex) -> Option<&'a EndEvent> {
@@ -54,7 +56,7 @@ fn standing<'a>(ctx: &Ctx<'a>) -> Vec<Refused<'a>> {
         let end = refusing(ctx, visit.element).filter(|_| {
             branch.at == Place::Ended
                 && spot.index + 1 == branch.path.len()
-                && ctx.model.is_main(visit.element)
+                && !compensation::is_handler(state, spot.branch)
                 && reopened_at.is_none_or(|at| visit.at > at)
                 && !was_done_again(ctx, spot.branch)
         })?;
@@ -70,7 +72,8 @@ fn standing<'a>(ctx: &Ctx<'a>) -> Vec<Refused<'a>> {
         let refusals: Vec<Spot> =
             refused.iter().copied().filter(|it| is_read_by(it, &before)).collect();
         let is_settled = !refusals.is_empty() && refusals.iter().all(|it| is_read_by(it, &behind));
-        (!is_settled).then_some(Refused { spot: *spot, end, refusals })
+        let is_main = ctx.model.is_main(visit.element);
+        (!is_settled).then_some(Refused { spot: *spot, end, refusals, is_main })
     });
     found.collect()
 }
@@ -93,13 +96,15 @@ fn was_done_again(ctx: &Ctx<'_>, branch: LocalId) -> bool {
 impl Refused<'_> {
     /// True for work that this end concerns. The end of a sub-process concerns what lies behind it. That of a
     /// branch of the process concerns all other branches, if people have refused or have not answered again,
-    /// and their payments in any case.
+    /// and their payments in any case. That of a branch beside the flow concerns only payments.
     fn concerns(&self, ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
         let (state, definition) = (ctx.state(), ctx.model.definition());
         let path = &state.branch(self.spot.branch).path;
         let chose_at = path.iter().rfind(|it| it.decision.is_some()).unwrap_or(&path[0]).gave;
         // A reminder belongs to its task, and what the refusal has started is drawn for it.
+        let is_payment = pays(ctx.element(element));
         let is_free = !ctx.model.is_main(element)
+            && !is_payment
             && (state.branch(branch).path[0].gave > chose_at
                 || !elsewhere::reminded(ctx, branch).is_empty());
         let first = path[0].element;
@@ -107,9 +112,10 @@ impl Refused<'_> {
             && !refusals::was_set_off(ctx, branch, chose_at)
             && !state.is_of_another_run(self.spot.branch, branch)
             && match ctx.element(first).parent {
+                _ if !self.is_main => is_payment,
                 Some(_) => still_to_come(definition, &[Point::Out(first)]).contains(&element),
                 None => {
-                    pays(ctx.element(element))
+                    is_payment
                         || !self.refusals.is_empty()
                         || elsewhere::asked_again(ctx).next().is_some()
                 }
@@ -170,7 +176,7 @@ fn has_only_side_branches(ctx: &Ctx<'_>, branch: LocalId) -> bool {
 /// Does the same for work that has not gone out yet, and for a running call that can still send something.
 pub(crate) fn end_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
     let has_ended = |it: &Event| matches!(it, Event::Token(TokenEvent::BranchEnded(_)));
-    if !ctx.events().iter().any(has_ended) || !has_one(ctx) {
+    if !ctx.events().iter().any(has_ended) || standing(ctx).is_empty() {
         return;
     }
     let open = ctx.state().activities().values();
@@ -181,14 +187,14 @@ pub(crate) fn end_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
     let _ = work.into_iter().any(|(branch, element)| end_before(ctx, branch, element));
 }
 
-/// True if such an end counts.
+/// True if such an end counts for the outcome.
 pub(super) fn has_one(ctx: &Ctx<'_>) -> bool {
-    !standing(ctx).is_empty()
+    standing(ctx).iter().any(|it| it.is_main)
 }
 
 /// The last token has ended. Does the same instead of an approval.
 pub(crate) fn end_if_one_stands(ctx: &mut Ctx<'_>) -> bool {
-    let first = standing(ctx).into_iter().next();
+    let first = standing(ctx).into_iter().find(|it| it.is_main);
     end_with(ctx, first)
 }
 

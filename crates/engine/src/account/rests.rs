@@ -480,6 +480,7 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
             names.extend(of_people(ctx, spot.branch, visit.element));
         }
         names.extend(times::outdated_by(ctx, spot.branch, visit));
+        names.extend(super::interrupted::changed_since(ctx, spot));
         // Beside the flow, people are asked again only for what is guarded.
         let counts = |name: &str| {
             ctx.model.is_main(visit.element) || locals::is_guarded_behind(ctx, visit.element, name)

@@ -304,8 +304,10 @@ fn tasks_passed_over(ctx: &mut Ctx<'_>, before: &Instance, ahead: &Ahead, debts:
     let open = tokens(before).into_iter().map(|it| it.1);
     let open: Vec<Point> = open.chain(broken_off.map(|it| Point::In(it.element))).collect();
     let visits = ctx.state().visits_that_stand().into_iter().map(|(_, visit)| visit);
-    let passed: BTreeSet<ElementIndex> =
-        visits.filter(|it| it.done.is_some() || it.left > 0).map(|it| it.element).collect();
+    // An earlier round does not count for a node that has opened again since.
+    let is_newest = |it: &Visit| it.number == ctx.state().visits(it.element);
+    let passed = visits.filter(|it| (it.done.is_some() || it.left > 0) && is_newest(it));
+    let passed: BTreeSet<ElementIndex> = passed.map(|it| it.element).collect();
     let is_named = |node| {
         let is_owed = !passed.contains(&node) || open.contains(&Point::In(node));
         // What one part of a split flow has passed may be asked again, and the other does not wait.

@@ -36,6 +36,8 @@ pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<Loca
         let region = visit.region.filter(|it| !left_out.contains(it) && !state.is_aside(*it));
         region.into_iter().flat_map(|it| state.region(it).branches.iter().copied())
     };
+    // Two tokens at one node may be decided in either order.
+    let age = |it: &Visit| (it.gave, it.number);
     let (mut found, mut runs) = (Vec::new(), vec![first]);
     while let Some(mut branches) = runs.pop() {
         let mut newest: BTreeMap<ElementIndex, Spot> = BTreeMap::new();
@@ -51,7 +53,7 @@ pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<Loca
                     found.push(spot);
                 } else if newest
                     .get(&visit.element)
-                    .is_none_or(|it| it.visit(state).number < visit.number)
+                    .is_none_or(|it| age(it.visit(state)) < age(visit))
                 {
                     newest.insert(visit.element, spot);
                 }

@@ -3,7 +3,7 @@
 use bpmn::{Element, ElementKind, ServiceTask, Throw};
 
 use super::target::Spot;
-use super::{event_branches, leave, passed_joins, reopen_around, set_aside, straight_back};
+use super::{event_branches, leave, moved, passed_joins, reopen_around, set_aside, straight_back};
 use crate::NodeSide;
 use crate::account::called;
 use crate::ctx::Ctx;
@@ -50,9 +50,18 @@ fn since(ctx: &Ctx<'_>, spot: Spot, reading_counts: bool) -> Option<String> {
     // Branches that stayed when a fork was passed again do not depend on this visit.
     visits.retain(|later| !set_aside::has_stayed(state, later.branch, spot.branch));
     let passed = visits.iter().find_map(|later| worked_at(ctx, *later, reading_counts));
+    let passed = passed.or_else(|| moved_away(ctx, spot, &visits));
     let joined = || joined(ctx, spot, next);
     let happened = || began_beside(ctx, &visits);
     passed.or_else(joined).or_else(happened).or_else(|| worked_beside(ctx, spot, reading_counts))
+}
+
+/// A move among later visits to a node that the flow would not come to again.
+fn moved_away(ctx: &Ctx<'_>, spot: Spot, later: &[Spot]) -> Option<String> {
+    let targets = later.iter().filter_map(|it| moved::target_at(ctx.model, ctx.state(), *it));
+    let node =
+        moved::led_past(ctx.model, spot.visit(ctx.state()).element, &Vec::from_iter(targets))?;
+    Some(format!("the flow was moved to {} since", ctx.element(node).id))
 }
 
 /// True if an event handler after the work of a visit has run, or is running.

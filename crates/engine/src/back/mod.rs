@@ -32,6 +32,7 @@ mod target;
 mod refusal;
 mod undo;
 mod later_work;
+mod moved;
 pub(crate) mod effects;
 
 pub use ask_again::changed_names;

@@ -23,6 +23,8 @@ pub(crate) enum Refusal {
         /// How often it runs.
         count: u32,
     },
+    /// An administrator has moved the flow to this node since, and the way from there does not lead to it.
+    LeadsPast(ElementIndex),
     /// It is outside of a compensation handler.
     OutsideHandler,
     /// The node's own list of targets does not have it.
@@ -52,6 +54,7 @@ impl Refusal {
             Self::BeforeFork | Self::BeforeJoin | Self::GoneOn(_) => "parallel",
             Self::Repeated { .. } => "loop",
             Self::Here
+            | Self::LeadsPast(_)
             | Self::OutsideHandler
             | Self::Automatic
             | Self::NotManual
@@ -77,6 +80,10 @@ impl Refusal {
             Self::Repeated { element, count } => {
                 let id = &model.definition().element(*element).id;
                 format!("{id} runs {count} times, and one of them cannot be returned by itself")
+            }
+            Self::LeadsPast(node) => {
+                let id = &model.definition().element(*node).id;
+                format!("the flow was moved to {id} since, and would not come there again")
             }
             Self::OutsideHandler => "it lies outside of a compensation handler".to_owned(),
             Self::NotListed => "the returnable list of the node does not name it".to_owned(),

@@ -175,6 +175,9 @@ fn overtaken(ctx: &Ctx<'_>, plan: &StraightBack) -> Option<String> {
         return Some("the instance has another version now".to_owned());
     }
     let node = plan.between[0].element;
+    if plan.between.get(1).is_some_and(|it| ctx.element(node).boundary.contains(&it.element)) {
+        return Some("an event had ended the node".to_owned());
+    }
     if ctx.state().inserted().values().any(|it| it.element == node && !it.before) {
         return Some("a temporary step follows the node".to_owned());
     }

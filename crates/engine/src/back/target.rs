@@ -18,7 +18,7 @@ use crate::rejection::Rejection;
 
 use super::ended_call::{self, Inside};
 use super::refusal::Refusal;
-use super::{ended_sub_process, leave, passed_joins};
+use super::{ended_sub_process, leave, moved, passed_joins};
 
 /// A visit on the path of a branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -239,6 +239,8 @@ struct Walk<'a> {
     from: Option<ElementIndex>,
     /// If a node has several visits, only the newest counts.
     seen: BTreeSet<ElementIndex>,
+    /// The nodes so far that the flow was moved to.
+    moved_to: Vec<ElementIndex>,
     found: Targets,
 }
 
@@ -249,7 +251,8 @@ impl<'a> Walk<'a> {
         state: &'a Instance,
         from: Option<ElementIndex>,
     ) -> Self {
-        Self { library, model, state, from, seen: BTreeSet::new(), found: Targets::default() }
+        let (seen, moved_to) = (BTreeSet::new(), Vec::new());
+        Self { library, model, state, from, seen, moved_to, found: Targets::default() }
     }
 
     /// Walks along the path of a branch, and those of the branches around it.
@@ -290,8 +293,11 @@ impl<'a> Walk<'a> {
                     self.along(flow, end, false, why(index + 1).as_ref());
                 }
                 let why = if Some(element) == self.from { Some(Refusal::Here) } else { why(index) };
+                let past = || moved::led_past(model, element, &self.moved_to);
+                let why = why.or_else(|| past().map(Refusal::LeadsPast));
                 self.note(spot, is_around, why);
             }
+            self.moved_to.extend(moved::target_at(model, state, spot));
             if let Some(from) = passed_joins::others_began(model, state, spot) {
                 parts_from = parts_from.min(from);
             }
@@ -318,7 +324,8 @@ impl<'a> Walk<'a> {
         }
         // What an ended sub-process does not offer hides nothing that comes before it.
         let counts = match &why {
-            Some(why) => *why != Refusal::Here && state.region(state.scope_of(spot.branch)).open,
+            Some(Refusal::Here | Refusal::LeadsPast(_)) => false,
+            Some(_) => state.region(state.scope_of(spot.branch)).open,
             None => true,
         };
         // The walk begins with the newest visit. So the first task comes last, and only the start

@@ -35,6 +35,13 @@ pub struct Waived {
     pub id: u64,
 }
 
+impl Waived {
+    /// True if the flow goes on without any approval of its node.
+    pub(crate) fn passes_its_node(&self) -> bool {
+        self.kind == DebtKind::Refusal || (self.kind, self.id) == (DebtKind::Decision, 0)
+    }
+}
+
 /// What can stand between an instance and its approval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum DebtKind {

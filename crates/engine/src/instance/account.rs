@@ -362,8 +362,7 @@ impl Instance {
                 account.rested_at = revision;
                 let debts = waived.debts.iter().map(|debt| ((debt.kind, debt.id), revision));
                 account.seldom().waived.extend(debts);
-                let nodes =
-                    waived.debts.iter().filter(|it| (it.kind, it.id) == (DebtKind::Decision, 0));
+                let nodes = waived.debts.iter().filter(|it| it.passes_its_node());
                 account.seldom().passed_over.extend(nodes.map(|it| (it.element, revision)));
             }
             _ => {}

@@ -18,6 +18,8 @@ mod rounds_and_calls;
 mod rework_loops;
 mod straight_back;
 mod cashiers;
+mod interruptions;
+mod waivers;
 mod owed_people;
 mod imported_files;
 mod ended_calls;

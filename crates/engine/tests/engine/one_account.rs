@@ -159,8 +159,15 @@ fn an_error_event_that_names_the_rejection_has_read_it() {
 
 #[test]
 fn a_guard_outlasts_its_call_if_it_was_approved() {
-    for (in_child, wanted) in [("complete a user=cfo", "c, t"), ("set $note=1", "pay")] {
-        let mut family = Family::start(WITH_TIMER, CFO_THEN_ZED);
+    // Silence is for the old amount too, unless the buyer answers for the new one.
+    let guarding = WITH_TIMER.replace("assignee=bob", "assignee=bob +guarded=amount");
+    for (caller, in_child, wanted) in [
+        (WITH_TIMER, "complete a user=cfo", "c, t"),
+        (WITH_TIMER, "set $note=1", "c, t"),
+        (&guarding, "complete a user=cfo", "c, t"),
+        (&guarding, "set $note=1", "pay"),
+    ] {
+        let mut family = Family::start(caller, CFO_THEN_ZED);
         family.child(in_child);
         family.caller(&format!("{HOUR}; complete b user=bob $amount=90000"));
         assert!(wanted.starts_with(&family.state()), "{}", family.state());

@@ -118,6 +118,8 @@ fn a_timer_that_reads_the_amount_has_left_the_guard_out() {
         &gt; 1000 then \"P9D\" else \"PT1H\"</timeDuration></timerEventDefinition></boundaryEvent>
         flow t -> b\n{BUY}"
     );
+    // Otherwise the silence of the CFO would be for the old amount, whatever the timer reads.
+    let process = process.replace("assignee=bob", "assignee=bob +guarded=amount");
     for (amount, wanted) in [(200, "pay"), (90_000, "a")] {
         let mut family = Family::start(&process, IDLE);
         family.caller("wait 3600000");

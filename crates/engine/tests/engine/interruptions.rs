@@ -1,0 +1,180 @@
+//! An event goes on without those who have not decided, but answers for nobody who has had a say.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+use crate::rework_loops::{CASHIER, CFO};
+
+const PAY: &str = "job pay -> e\nend e outcome=e";
+const HOUR: &str = "wait 3600000";
+const RAISED: &str = "complete a user=cfo; complete b user=bob $amount=90000";
+const LACKS: &str = "a lacks the approval";
+
+fn started(process: &str, called: &'static str) -> Family {
+    let mut family = Family::start(process, called);
+    family.members[0].may_stop = true;
+    family
+}
+
+fn state_after(process: &str, acts: &str) -> String {
+    let mut family = started(process, IDLE);
+    let printed = family.caller(acts);
+    assert!(!printed.starts_with('!'), "{printed}");
+    family.state()
+}
+
+/// A sub-process that begins at `a` and ends at `pe`, with a timer that leads to `late`.
+fn timed(inside: &str, late: &str) -> String {
+    format!(
+        "start s -> p\nsub p -> pay {{\nstart ps -> a\n{inside}\nend pe\n}}
+        boundary t on=p duration=PT1H -> {late}\n{PAY}"
+    )
+}
+
+fn cfo_and_buyer() -> String {
+    format!("{CFO} -> b\nuser b assignee=bob -> pe")
+}
+
+#[test]
+fn the_timer_of_a_sub_process_passes_nobody_who_is_asked_again() {
+    let process = timed(&cfo_and_buyer(), "pay");
+    for acts in [
+        RAISED,
+        "complete a user=cfo; return b user=bob to=a",
+        "complete a user=cfo; retract a user=cfo",
+    ] {
+        says(&state_after(&process, &format!("{acts}; {HOUR}")), LACKS);
+    }
+    for acts in ["wait 1", "complete a user=cfo", &format!("{RAISED}; complete a user=cfo")] {
+        assert_eq!(state_after(&process, &format!("{acts}; {HOUR}")), "pay", "{acts}");
+    }
+}
+
+#[test]
+fn a_retry_asks_again_and_a_skip_waives() {
+    for (mend, wanted) in [("resolve #ID", "a"), ("mend #ID skip user=root groups=admin", "pay")] {
+        let mut family = started(&timed(&cfo_and_buyer(), "pay"), IDLE);
+        family.caller(&format!("{RAISED}; {HOUR}"));
+        let printed = family.caller(&mend.replace("ID", &family.incident().to_string()));
+        assert_eq!(family.state(), wanted, "{printed}");
+    }
+}
+
+#[test]
+fn an_event_may_lead_to_somebody_else_or_give_up() {
+    let boss = timed(&cfo_and_buyer(), "m\nuser m assignee=mia -> pay");
+    assert_eq!(state_after(&boss, &format!("{RAISED}; {HOUR}; complete m user=mia")), "pay");
+    let expires = timed(&cfo_and_buyer(), "n\njob n -> x\nend x outcome=expired");
+    let acts = format!("{RAISED}; {HOUR}; complete-job n");
+    assert_eq!(state_after(&expires, &acts), "completed expired");
+}
+
+#[test]
+fn an_event_passes_no_request_that_is_being_mended() {
+    let inside = format!(
+        "{CFO} -> x\nxor x -> d [= decision = \"reject\"], pe default\nuser d assignee=ines -> a"
+    );
+    for mended in ["", "complete d user=ines; "] {
+        let acts = format!("complete a user=cfo decision=reject; {mended}{HOUR}");
+        says(&state_after(&timed(&inside, "pay"), &acts), LACKS);
+    }
+}
+
+#[test]
+fn an_event_sub_process_pays_for_nobody_who_is_asked_again() {
+    let process = format!(
+        "start s -> a\n{CFO} -> b\nuser b assignee=bob -> e\nend e outcome=e
+        sub late event {{\nstart ls duration=PT1H -> c\n{CASHIER}\nflow c -> le\nend le outcome=late\n}}"
+    );
+    says(&state_after(&process, &format!("{RAISED}; {HOUR}")), LACKS);
+    says(&state_after(&process, &format!("complete a user=cfo; {HOUR}")), "c");
+    assert!(!state_after(&process, &format!("complete a user=cfo; {HOUR}")).contains(LACKS));
+}
+
+#[test]
+fn the_timer_of_a_call_passes_nobody_who_is_asked_again_in_it() {
+    let caller =
+        format!("start s -> c\nCALL\nflow c -> pay\nboundary t on=c duration=PT1H -> pay\n{PAY}");
+    let called = "start s -> a\nuser a who=cfo +guarded=amount -> b\nuser b assignee=bob -> e\nend e outcome=e";
+    for (acts, wanted) in [(RAISED, "c lacks the approval"), ("complete a user=cfo", "pay")] {
+        let mut family = started(&caller, called);
+        family.child(acts);
+        family.caller(HOUR);
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_date_that_is_over_gives_nobody_a_second_turn() {
+    let process = format!(
+        "start s -> a\n{CFO} -> b\nboundary t on=a date=2999-01-01T00:00:00Z -> pay
+        user b assignee=bob -> pay\n{PAY}"
+    );
+    let centuries = "wait 40000000000000";
+    says(&state_after(&process, &format!("{RAISED}; {centuries}")), LACKS);
+    assert_eq!(state_after(&process, centuries), "pay");
+    let own = process.replace("date=2999-01-01T00:00:00Z", "duration=PT1H");
+    assert_eq!(state_after(&own, &format!("{RAISED}; {HOUR}")), "pay");
+}
+
+#[test]
+fn silence_is_for_the_values_at_the_time_of_the_event() {
+    let process = |rules: &str| {
+        format!(
+            "start s -> a\n{CFO} -> pay\nboundary t on=a duration=PT1H -> b
+            user b assignee=bob {rules} -> pay\n{PAY}"
+        )
+    };
+    let raised = format!("{HOUR}; complete b user=bob $amount=90000");
+    assert_eq!(state_after(&process(""), &raised), "a");
+    assert_eq!(state_after(&process(""), &format!("{raised}; complete a user=cfo")), "pay");
+    assert_eq!(state_after(&process(""), &format!("{HOUR}; complete b user=bob")), "pay");
+    assert_eq!(state_after(&process("+guarded=amount"), &raised), "pay");
+}
+
+#[test]
+fn a_timer_does_not_turn_a_voided_reject_into_silence() {
+    let process = format!(
+        "start s -> a\nuser a who=ann,bob,cy +mode=all +waitAll=true +guarded=amount -> pay
+        boundary t on=a duration=PT1H -> pay\n{PAY}"
+    );
+    let acts =
+        format!("complete a user=ann decision=reject; complete a user=bob $amount=90000; {HOUR}");
+    says(&state_after(&process, &acts), "rejected");
+}
+
+#[test]
+fn a_branch_beside_the_flow_does_not_pay_past_a_refusal() {
+    let flow = "start s -> a\nuser a assignee=ann -> n\nuser n assignee=nia -> x
+        xor x -> no [= decisions.a = \"reject\"], e default\nend e outcome=e\nend no outcome=no rejected";
+    let boundary = format!(
+        "boundary t on=n duration=PT1H keep -> c\n{CASHIER}\nflow c -> ce\nend ce outcome=paid"
+    );
+    let event = format!(
+        "sub late event {{\nstart ls duration=PT1H keep -> c\n{CASHIER}\nflow c -> le\nend le outcome=late\n}}"
+    );
+    for beside in [boundary, event] {
+        for (word, pays) in [("approve", true), ("reject", false)] {
+            let mut family = Family::start(&format!("{flow}\n{beside}"), IDLE);
+            family.caller(&format!("complete a user=ann decision={word}; {HOUR}"));
+            assert_eq!(!family.caller("complete c user=hal").starts_with('!'), pays, "{beside}");
+            family.caller("complete n user=nia");
+            says(&family.state(), if pays { "completed" } else { "rejected no" });
+        }
+    }
+}
+
+#[test]
+fn nothing_is_paid_after_a_rejected_end_beside_the_flow() {
+    let flow =
+        format!("start s -> a\nuser a assignee=ann -> c\n{CASHIER}\nflow c -> e\nend e outcome=e");
+    let boundary = "boundary t on=a duration=PT1H keep -> no\nend no outcome=no rejected";
+    let event =
+        "sub late event {\nstart ls duration=PT1H keep -> no\nend no outcome=no rejected\n}";
+    for beside in [boundary, event] {
+        let acts = format!("{HOUR}; complete a user=ann");
+        assert_eq!(state_after(&format!("{flow}\n{beside}"), &acts), "rejected no");
+    }
+    let acts = format!("complete a user=ann; {HOUR}");
+    assert_eq!(state_after(&format!("{flow}\n{event}"), &acts), "rejected no");
+}

@@ -1,0 +1,69 @@
+//! A move of an administrator waives only what it names, and only for the values of its time.
+
+use crate::owed_people::{after, says};
+use crate::rework_loops::{CFO, state_after};
+
+const PAY: &str = "job pay -> e\nend e";
+const ADMIN: &str = "user=root groups=admin reason=r";
+
+#[test]
+fn a_waived_refusal_is_for_the_values_of_its_time() {
+    let process = format!("start s -> a\n{CFO} -> b\nuser b assignee=bob -> pay\n{PAY}");
+    let waived =
+        format!("start $amount=100; complete a user=cfo decision=reject; correct b reopen {ADMIN}");
+    says(
+        &after(&process, &format!("{waived}; complete b user=bob $amount=90000")),
+        "FIELD_NOT_ALLOWED",
+    );
+    says(&after(&process, &format!("{waived}; complete b user=bob")), "= pay");
+}
+
+/// The lines leave out the CFO, and an administrator sends the request there from `c`.
+fn moved_to_the_cfo(rules: &str) -> (String, String) {
+    let process = format!(
+        "start s -> m\nuser m assignee=mia -> x\nxor x -> a [= amount > 1000], b default
+        {CFO} {rules} -> b\nuser b assignee=bob -> c\nuser c assignee=cy -> pay\n{PAY}"
+    );
+    (process, format!("complete m user=mia; complete b user=bob; reroute from=c to=a {ADMIN}"))
+}
+
+#[test]
+fn no_way_back_leads_forward_past_the_target_of_a_move() {
+    let (process, moved) = moved_to_the_cfo("");
+    for act in ["return a user=cfo to=b", "retract b user=bob"] {
+        let acts = format!("start $amount=100; {moved}; {act}");
+        says(&after(&process, &acts), "the flow was moved to a since");
+    }
+    assert_eq!(state_after(&process, &format!("{moved}; return a user=cfo to=previous")), "m");
+    let (process, moved) = moved_to_the_cfo("+onReject=previous");
+    assert_eq!(
+        state_after(&process, &format!("{moved}; complete a user=cfo decision=reject")),
+        "m"
+    );
+}
+
+#[test]
+fn a_reopening_names_a_task_that_only_an_earlier_round_has_passed() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> a\n{CFO} -> b\nuser b assignee=bob -> y
+        xor y -> d [= decision = \"reject\"], pay default\n{PAY}"
+    );
+    let round = "complete d user=ines; complete a user=cfo";
+    let acts = format!(
+        "start by=ines $amount=100; {round}; complete b user=bob decision=reject; complete d user=ines $amount=90000; \
+         return a user=cfo to=d; reroute from=d to=b {ADMIN}"
+    );
+    says(&after(&process, &acts), "nobody will be asked at a");
+}
+
+#[test]
+fn of_two_tokens_at_a_node_the_later_decision_counts() {
+    let process = format!(
+        "start s -> k\nand k -> a, b\n{CFO} -> j\nuser b assignee=bob -> j\nand j -> pay\n{PAY}"
+    );
+    let acts = format!(
+        "start $amount=100; reroute from=b to=a siblings=keep {ADMIN}; complete #11 user=cfo; \
+         complete a user=cfo decision=reject; correct pay reopen {ADMIN}"
+    );
+    says(&after(&process, &acts), "the refusal of cfo at a");
+}
