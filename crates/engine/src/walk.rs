@@ -19,6 +19,7 @@ pub(crate) fn run(ctx: &mut Ctx<'_>, effects: &mut Watch<'_>) -> Result<(), Reje
             // Every way around a cycle enters an element, so only these moves are counted.
             moves += usize::from(matches!(next, Move::Take { .. } | Move::Enter { .. }));
             ctx.moves.push(ctx.events().len());
+            back::take_back_outdated(ctx, Some(next));
             let stopped = ctx.stopped.get(&Automatism::Move(ctx.moves.len())).map(|why| {
                 let message = format!(
                     "the instance may not finish or go back: {why}; resolve this incident to ask again"
@@ -41,6 +42,7 @@ pub(crate) fn run(ctx: &mut Ctx<'_>, effects: &mut Watch<'_>) -> Result<(), Reje
             element::throw_event::hear(ctx, signal);
             continue;
         }
+        back::take_back_outdated(ctx, None);
         let went_back = back::go_back_if_due(ctx)?;
         if went_back.is_some() || !held.is_empty() {
             let goes_on = held.drain(..).rev().filter(|it| Some(it.branch()) != went_back);

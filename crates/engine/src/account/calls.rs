@@ -2,6 +2,9 @@
 //!
 //! Each has its own copy of the variables, so the names are followed through the mappings of the call.
 
+mod results;
+mod own_values;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -20,6 +23,10 @@ use crate::key::LocalId;
 use crate::library::Pick;
 use crate::model::Model;
 use crate::rejection::Rejection;
+
+pub(crate) use results::{
+    builds_on, computes, has_guards, is_named_by_called, is_named_by_callers,
+};
 
 /// The id of the debt for values that were approved in a caller.
 pub(crate) const OF_CALLERS: u64 = 0;
@@ -224,11 +231,21 @@ pub(super) fn expects(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
         })
 }
 
-/// The variables that this instance has changed although they were approved in a caller. The caller
+/// The variables that have other values in this instance than were approved in a caller. The caller
 /// asks again when it gets them back. Until then nothing may go out with them.
 pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
+    if ctx.state().parent().is_none() {
+        return Vec::new();
+    }
+    let mut names = BTreeSet::from_iter(changed_since_start(ctx, branch));
+    names.extend(own_values::differing(ctx, branch));
+    names.into_iter().collect()
+}
+
+/// Those among them that this instance has changed.
+fn changed_since_start(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     let state = ctx.state();
-    if state.parent().is_none() || !state.account().has_changes() {
+    if !state.account().has_changes() {
         return Vec::new();
     }
     let since = state.account().waived_at(DebtKind::Value, OF_CALLERS).unwrap_or(0);
@@ -245,7 +262,7 @@ pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Str
     let is_submitted = |it: &rests::Changed| it.is_submitted(ctx);
     let seen = changed.iter().any(is_submitted).then(|| guarded_by_callers(ctx, true, DEPTH_MAX));
     changed.retain(|it| {
-        guarded.contains(&*it.name)
+        (guarded.contains(&*it.name) && !own_values::agrees(ctx, branch, &it.name))
             || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
             || (it.was_set() && (outdates_caller(ctx, it) || handed_in::is_stale(ctx, it)))
     });
@@ -367,13 +384,23 @@ fn guarded_by_callers(ctx: &Ctx<'_>, is_by_submit: bool, depth: usize) -> BTreeS
     let Some(parent) = ctx.state().parent().filter(|_| depth > 0) else { return BTreeSet::new() };
     let found = called::inside(ctx, parent.instance, |caller| {
         let call = caller.state().activity(parent.call)?;
-        let mut names = guarded_by_callers(caller, is_by_submit, depth - 1);
-        let counts =
-            |node| !refusals::is_free_of(caller, call.branch, Point::In(call.element), node);
-        names.extend(approved_at(caller, Some(call.branch), is_by_submit, &counts));
+        let names = approved_for_call(caller, call, is_by_submit, depth - 1);
         Some(names.iter().flat_map(|name| handed(caller.model, call.element, name)).collect())
     });
     found.flatten().unwrap_or_default()
+}
+
+/// The same variables under the names that the caller has for them.
+fn approved_for_call(
+    caller: &Ctx<'_>,
+    call: &Activity,
+    is_by_submit: bool,
+    depth: usize,
+) -> BTreeSet<String> {
+    let mut names = guarded_by_callers(caller, is_by_submit, depth);
+    let counts = |node| !refusals::is_free_of(caller, call.branch, Point::In(call.element), node);
+    names.extend(approved_at(caller, Some(call.branch), is_by_submit, &counts));
+    names
 }
 
 /// The variables that approvals on the way to a branch guard, also those in callers.

@@ -9,18 +9,51 @@ use expr::Value;
 use super::{
     Point, calls, can_approve, can_reach, goes_out, has_effect, locals, refusals, rests, way,
 };
-use crate::back::Spot;
+use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
-use crate::data::evaluate::DECISIONS;
+use crate::data::evaluate::{self, DECISIONS};
+use crate::element;
+use crate::event::Automatic;
 use crate::flow::route;
 use crate::instance::{DECISION, Visit};
 use crate::key::LocalId;
 use crate::model;
 
-/// The variables because of which the lines of a visit would now lead to people whom they left out.
+/// The variables because of which the lines or the skip of a visit would now lead to people whom they left out.
 pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    let mut names = of_lines(ctx, branch, visit);
+    names.extend(of_turned_skip(ctx, branch, visit));
+    names
+}
+
+/// Whatever has turned the skip of a task, that task may guard something else that has changed.
+fn of_turned_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    let (state, node, rules) = (ctx.state(), visit.element, rules_of(ctx, visit.element));
+    let has_opened = || state.account().opening(node).is_some_and(|it| it.at >= visit.gave);
+    let skip = match visit.done.as_deref() {
+        _ if rules.guarded.is_empty() || visit.left == 0 || visit.region.is_some() => None,
+        Some(done) => {
+            rules.auto_skip.as_ref().filter(|_| done.automatic == Some(Automatic::Skipped))
+        }
+        None => element::skip_of(ctx, branch, node).filter(|_| !has_opened()),
+    };
+    let Some(skip) = skip else { return Vec::new() };
+    let changed = rests::changed(state, branch, visit.gave, 0);
+    let then = changed.iter().map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null)));
+    let skips = |values: &Variables| {
+        evaluate::value_with(ctx, branch, skip, values).ok() == Some(Value::Bool(true))
+    };
+    if skips(&Variables::new()) || !skips(&then.collect()) {
+        return Vec::new();
+    }
+    let guarded =
+        changed.into_iter().filter(|it| it.was_set() && rests::guards(ctx, node, &it.name));
+    guarded.map(|it| it.name).collect()
+}
+
+fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     let (mut names, seen) = inputs_now(ctx, branch, visit);
     // Java code may have read any variable, and may answer anything now.
     let is_unknown = visit.decision.is_some() && ctx.model.lines_call_beans(visit.element);
@@ -126,7 +159,7 @@ pub(super) fn inputs_now(
 }
 
 /// The variables that the lines of an element read.
-pub(super) fn read_at<'a>(ctx: &Ctx<'a>, at: ElementIndex) -> impl Iterator<Item = &'a Arc<str>> {
+pub(crate) fn read_at<'a>(ctx: &Ctx<'a>, at: ElementIndex) -> impl Iterator<Item = &'a Arc<str>> {
     let model = ctx.model;
     let flows = ctx.element(at).outgoing.iter().map(|flow| model.definition().flow(*flow));
     flows.filter_map(|it| it.condition.as_ref()).flat_map(|it| model.read_by(it))
@@ -321,7 +354,7 @@ fn has_results(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
         || matches!(&it.kind, ElementKind::EndEvent(end) if !end.throws.is_empty())
 }
 
-pub(super) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
+pub(crate) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
     (0u32..).map(ElementIndex).take(ctx.model.definition().elements.len())
 }
 
@@ -331,7 +364,7 @@ pub(crate) fn is_guarded(ctx: &Ctx<'_>, name: &str) -> bool {
 }
 
 /// True if a change of a variable concerns the people of an element.
-pub(super) fn concerns(ctx: &Ctx<'_>, at: ElementIndex, name: &str, is_by_submit: bool) -> bool {
+pub(crate) fn concerns(ctx: &Ctx<'_>, at: ElementIndex, name: &str, is_by_submit: bool) -> bool {
     match &ctx.element(at).kind {
         ElementKind::UserTask(task) => {
             rests::guards_source_of(ctx, at, name) || (is_by_submit && task.names_people())

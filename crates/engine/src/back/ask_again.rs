@@ -211,6 +211,7 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
         && branch.path.last().is_some_and(is_open)
         && !branch.path[to.index + 1..].iter().any(|it| merge::lets_first_pass(ctx, it.element))
         && !undo::undoes(ctx, to)
+        && !take_back_results::skips_itself(ctx, to.branch, to.visit(ctx.state()).element)
         && !(maps_the_change && gone_out(ctx, to).is_some())
 }
 
@@ -317,8 +318,10 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         _ => None,
     };
     let visits = event_branches::with(state, leave::visits_from(state, branch, to.index));
-    let undone = visits.iter().map(|it| it.visit(state)).filter(|_| plan.is_none());
-    let results = take_back_results::of(ctx, undone);
+    let results = match plan {
+        Some(_) => take_back_results::own_counts(ctx, to.visit(state)),
+        None => take_back_results::of(ctx, visits.iter().map(|it| it.visit(state))),
+    };
     let told = entry.told(ctx);
     let is_outdated = entry.kind == DebtKind::Value;
     let reason =

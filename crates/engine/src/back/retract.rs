@@ -225,8 +225,11 @@ fn carry_out(
     let way = set_aside::way_back(ctx.state(), spot.branch);
     let undone = way.undone(ctx.state(), spot);
     let path = leave::undone(ctx.model, ctx.state(), &undone, Some(spot));
-    let visits = undone.iter().filter(|_| plan.is_none()).map(|it| it.visit(ctx.state()));
-    let flags = take_back_results::flags(ctx, visits, element);
+    let visits = undone.iter().map(|it| it.visit(ctx.state()));
+    let flags = match plan {
+        Some(_) => take_back_results::own_counts(ctx, visit),
+        None => take_back_results::flags(ctx, visits, element),
+    };
     let went = WentBack {
         kind: BackKind::Retract,
         operator: operator.user.clone(),

@@ -288,8 +288,12 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     let undone =
         way.undone(ctx.state(), way_in.outside).into_iter().chain(way_in.undone(ctx.state()));
     // A flow that goes straight back keeps the way, with its flags.
-    let undone = undone.filter(|_| plan.is_none()).map(|it| it.visit(ctx.state()));
-    let flags = take_back_results::flags(ctx, undone, back.to.element);
+    let flags = match plan {
+        Some(_) => take_back_results::own_counts(ctx, back.to.spot.visit(ctx.state())),
+        None => {
+            take_back_results::flags(ctx, undone.map(|it| it.visit(ctx.state())), back.to.element)
+        }
+    };
     if let Some(item) = back.item {
         close_items(ctx, item, back.operator);
     }

@@ -99,6 +99,34 @@ pub(super) fn passed_over(state: &Instance, spot: Spot) -> usize {
     if behind.take(passed.len()).eq(passed.iter().map(place)) { passed.len() } else { 0 }
 }
 
+/// These visits, with the ways that those among them keep which still wait to go straight back.
+pub(super) fn with_kept_ways<'v>(
+    state: &'v Instance,
+    visits: impl Iterator<Item = &'v Visit>,
+) -> Vec<&'v Visit> {
+    let mut all = Vec::from_iter(visits);
+    let waiting = all.iter().copied().filter(|it| it.done.is_none() && it.left == 0);
+    let kept = waiting.flat_map(|it| &it.straight_back).flat_map(|it| &it.between);
+    let kept = Vec::from_iter(kept.flat_map(|it| in_order(state, Instance::ROOT_BRANCH, it)));
+    all.extend(kept.into_iter().map(|it| it.1));
+    all
+}
+
+/// A visit, with those of its runs.
+pub(super) fn with_runs<'v>(state: &'v Instance, visit: &'v Visit) -> Vec<&'v Visit> {
+    if forks(state, visit) {
+        return vec![visit];
+    }
+    in_order(state, Instance::ROOT_BRANCH, visit).into_iter().map(|it| it.1).collect()
+}
+
+/// True for a visit that the flow has gone back to, with a plan to go straight on from there.
+pub(super) fn is_done_again(state: &Instance, visit: &Visit) -> bool {
+    let plans = state.branches().values().filter_map(|it| it.path.last()?.straight_back.as_ref());
+    let mut first = plans.filter_map(|it| it.between.first()).flat_map(|it| with_runs(state, it));
+    first.any(|it| (it.element, it.number) == (visit.element, visit.number))
+}
+
 /// The reason why the flow can't go straight back.
 fn obstacle(
     ctx: &Ctx<'_>,

@@ -1,90 +1,151 @@
 //! When the flow walks a way again, what the process has computed on the undone way is taken back. Otherwise a
 //! flag or a count of the first round would decide the second.
 
+mod counts;
+mod spared;
+
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind};
+use expr::Value;
 
 use super::restore_variables::GivenBack;
-use crate::account::{Point, can_approve, can_reach, choices, rests};
+use super::straight_back;
+use crate::account::{Point, calls, can_approve, can_reach, choices, rests};
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{DECISION, Holder, Visit, is_digest};
+use crate::instance::{Change, DECISION, Holder, Visit, is_digest};
 use crate::model;
+
+pub(super) use spared::skips_itself;
+pub(crate) use spared::take_back_outdated;
+
+/// The values that variables get back. None for one that did not exist.
+type Earlier = BTreeMap<(Holder, Arc<str>), Option<Value>>;
 
 /// The values from before these visits, of the variables that nobody else has changed since. What people and
 /// workers have sent stays, and so does whatever is guarded.
-pub(super) fn of<'v>(ctx: &Ctx<'_>, undone: impl Iterator<Item = &'v Visit>) -> GivenBack {
-    such(ctx, undone, |_| true)
+pub(super) fn of<'v>(ctx: &'v Ctx<'_>, undone: impl Iterator<Item = &'v Visit>) -> GivenBack {
+    let undone = straight_back::with_kept_ways(ctx.state(), undone);
+    let mut values = before(ctx, &undone);
+    values.extend(counts::without(ctx, &undone));
+    given_back(ctx, values)
 }
 
-/// The same when a person goes back to a node, if the process has guards, or lines on that way have read a
-/// decision. Then results stay, but for the flags: those that choose lines or people behind a step which the new
-/// way may pass by. A result that is read before its step, or by it, is meant for the next round.
+/// The same when a person goes back to a node. Then results stay, but for the flags, the counts of approvals, and
+/// what would spare that node.
 pub(super) fn flags<'v>(
-    ctx: &Ctx<'_>,
+    ctx: &'v Ctx<'_>,
     undone: impl Iterator<Item = &'v Visit>,
     to: ElementIndex,
 ) -> GivenBack {
-    let (model, definition) = (ctx.model, ctx.model.definition());
-    let mut undone: Vec<&Visit> = undone.collect();
-    let mut read = undone.iter().flat_map(|it| &it.decision).flat_map(|it| it.inputs.keys());
-    if model.guarded().is_empty() && !read.any(|it| [DECISION, DECISIONS].contains(&&**it)) {
-        return GivenBack::default();
-    }
-    undone.retain(|it| {
-        model::results(ctx.element(it.element)).next().is_some()
-            && can_approve(definition, Point::In(to), Some(it.element))
-    });
-    let is_flag = |name: &str| {
-        let makers = undone.iter().map(|it| it.element);
-        let makers = makers.filter(|it| model::results(ctx.element(*it)).any(|it| it == name));
-        let behind = can_reach(definition, makers.map(Point::Out), Some(to));
-        let readers = model.choosing_by(name);
-        !readers.is_empty()
-            && readers.iter().all(|it| behind.contains(&Point::Out(*it)))
-            && !model.builds_on(name)
-    };
-    such(ctx, undone.iter().copied(), is_flag)
+    let undone = straight_back::with_kept_ways(ctx.state(), undone);
+    let mut values = before(ctx, &undone);
+    values.retain(|(_, name), _| spared::records(ctx, to, name));
+    values.extend(before_flags(ctx, &undone, to));
+    values.extend(counts::without(ctx, &undone));
+    given_back(ctx, values)
 }
 
-fn such<'v>(
-    ctx: &Ctx<'_>,
-    undone: impl Iterator<Item = &'v Visit>,
-    counts: impl Fn(&str) -> bool,
-) -> GivenBack {
-    let undone: Vec<&Visit> = undone.filter(|it| it.left > 0).collect();
-    let Some(since) = undone.iter().map(|it| it.gave).min() else { return GivenBack::default() };
-    let is_result = |at: u64, name: &str, is_of_call: bool| {
-        undone.iter().filter(|it| (it.gave..it.left).contains(&at)).any(|it| {
-            let source = ctx.element(it.element);
-            let mut mapped = source.extras().outputs.iter().filter_map(|it| it.target.first());
-            match source.kind {
-                _ if rests::is_script(&source.kind) => true,
-                ElementKind::CallActivity(_) => is_of_call,
-                _ => mapped.any(|it| it == name),
-            }
-        })
+/// The same when the flow is to go straight back from a visit. The way behind it stays, so only what the visit
+/// itself has counted is taken back.
+pub(super) fn own_counts(ctx: &Ctx<'_>, visit: &Visit) -> GivenBack {
+    given_back(ctx, counts::without(ctx, &straight_back::with_runs(ctx.state(), visit)))
+}
+
+/// A flag chooses lines or people behind a step which the new way may pass by, and a called process may pass by any
+/// of its steps. A result that is read before its step, or by it, is meant for the next round. There are flags only
+/// if the family has guards, or lines on the undone way have read a decision.
+fn before_flags(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier {
+    let (model, definition) = (ctx.model, ctx.model.definition());
+    let mut read = undone.iter().flat_map(|it| &it.decision).flat_map(|it| it.inputs.keys());
+    if !read.any(|it| [DECISION, DECISIONS].contains(&&**it)) && !calls::has_guards(ctx) {
+        return Earlier::new();
+    }
+    let mut undone = undone.to_vec();
+    undone.retain(|it| {
+        is_call(ctx, it.element)
+            || (model::results(ctx.element(it.element)).next().is_some()
+                && can_approve(definition, Point::In(to), Some(it.element)))
+    });
+    let is_flag = |name: &str| {
+        let makers = undone.iter().map(|it| it.element).filter(|it| makes(ctx, *it, name));
+        let makers = Vec::from_iter(makers);
+        let mut behind = can_reach(definition, makers.iter().copied().map(Point::Out), Some(to));
+        // What a call gets of its own earlier result is old too.
+        behind.extend(makers.iter().copied().filter(|it| is_call(ctx, *it)).map(Point::Out));
+        let readers = model.choosing_by(name);
+        let is_read_in_family = || {
+            behind.iter().any(|it| calls::is_named_by_called(ctx, it.element(), name))
+                || calls::is_named_by_callers(ctx, name)
+        };
+        !makers.is_empty()
+            && readers.iter().all(|it| behind.contains(&Point::Out(*it)))
+            && (!readers.is_empty() || is_read_in_family())
+            && !model.builds_on(name)
+            && !makers.iter().any(|it| calls::builds_on(ctx, *it, name))
     };
-    let mut values: BTreeMap<Holder, BTreeMap<_, _>> = BTreeMap::new();
-    for (at, change) in ctx.state().account().changes_at(since) {
-        let held = values.entry(change.holder).or_default();
+    let mut values = before(ctx, &undone);
+    values.retain(|(_, name), _| is_flag(name));
+    values
+}
+
+/// The values from before these visits, of their results that nobody else has changed since.
+fn before(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
+    let (mut values, since) = (Earlier::new(), undone.iter().map(|it| it.gave).min());
+    for (at, change) in ctx.state().account().changes_at(since.unwrap_or(u64::MAX)) {
         for (name, before) in &change.before {
-            // A call also hands back what its people have changed.
-            if is_result(at, name, before.is_none()) {
-                held.entry(name.clone()).or_insert_with(|| before.clone());
+            let variable = (change.holder, name.clone());
+            if undone.iter().any(|it| has_written(ctx, it, (at, change), name)) {
+                values.entry(variable).or_insert_with(|| before.clone());
             } else {
-                held.remove(name);
+                values.remove(&variable);
             }
         }
     }
-    for held in values.values_mut() {
-        held.retain(|name, before| {
-            counts(name)
-                && !before.as_ref().is_some_and(is_digest)
-                && !choices::is_guarded(ctx, name)
-        });
+    values
+}
+
+/// True if the change of a variable is a result of a visit.
+fn has_written(ctx: &Ctx<'_>, visit: &Visit, (at, change): (u64, &Change), name: &str) -> bool {
+    let (element, is_script) = (visit.element, rests::is_script(&ctx.element(visit.element).kind));
+    // A run takes no flow, so nothing says where its writes end.
+    let is_then = match &change.writer {
+        _ if visit.left > 0 => (visit.gave..visit.left).contains(&at),
+        Some(it) => {
+            it.vote == visit.gave || visit.decided.iter().any(|own| own.revision == it.vote)
+        }
+        None => {
+            is_script
+                && at > visit.gave
+                && makes(ctx, element, name)
+                && !ctx.state().account().was_changed(name, visit.gave, at)
+        }
+    };
+    // A call also hands back what its people have changed.
+    let is_new = || change.before.iter().any(|it| &*it.0 == name && it.1.is_none());
+    is_then && (is_script || (is_call(ctx, element) && is_new()) || makes(ctx, element, name))
+}
+
+/// True if the file computes a variable at an element, or in the process that this calls.
+fn makes(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+    calls::computes(ctx, ctx.model, element, name)
+}
+
+fn is_call(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    matches!(ctx.element(element).kind, ElementKind::CallActivity(_))
+}
+
+fn given_back(ctx: &Ctx<'_>, values: Earlier) -> GivenBack {
+    let mut held: BTreeMap<Holder, BTreeMap<_, _>> = BTreeMap::new();
+    for ((holder, name), before) in values {
+        if matches!(holder, Holder::Region(_))
+            && !before.as_ref().is_some_and(is_digest)
+            && !choices::is_guarded(ctx, &name)
+        {
+            held.entry(holder).or_default().insert(name, before);
+        }
     }
-    values.retain(|holder, held| matches!(holder, Holder::Region(_)) && !held.is_empty());
-    GivenBack::only(values)
+    GivenBack::only(held)
 }

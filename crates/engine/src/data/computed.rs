@@ -66,8 +66,9 @@ impl Changed {
             // A variable that it read may have changed right after the computation.
             let at = state.changed_at(name);
             let is_newer = |it: &Arc<str>| self.names.contains(it) || state.changed_at(it) > at;
+            // What builds on its own result can't be compared with that.
             let differs = read.iter().any(|it| it != name && is_newer(it))
-                && state.variable(branch, name) != Some(value);
+                && (read.contains(name) || state.variable(branch, name) != Some(value));
             differs.then(|| match read.contains(name) {
                 true => unknown(),
                 false => format!("{} would give {name} another value now", source.id),

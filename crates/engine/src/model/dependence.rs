@@ -77,10 +77,16 @@ impl Model {
 
     /// True if the file computes a variable from its own value.
     pub(crate) fn builds_on(&self, name: &str) -> bool {
-        sources::choosers(&self.definition).iter().any(|it| {
+        !self.building_on(name).is_empty()
+    }
+
+    /// The expressions that do so, each with its element.
+    pub(crate) fn building_on(&self, name: &str) -> Vec<(ElementIndex, &Expression)> {
+        let found = sources::choosers(&self.definition).into_iter().filter(|it| {
             matches!(&it.role, Role::Computes(Some(made)) if **made == *name)
                 && self.read_by(it.expression).any(|it| &**it == name)
-        })
+        });
+        found.map(|it| (it.element, it.expression)).collect()
     }
 
     /// True for a mapping that only hands a variable on.

@@ -1,0 +1,127 @@
+//! A called instance can have another value than its caller has approved without any change: a calculated field,
+//! a default or an input mapping has given it one under the same name.
+
+use std::collections::BTreeSet;
+
+use bpmn::{ElementIndex, ElementKind, Mapping, Repeat};
+use expr::Value;
+
+use super::{DEPTH_MAX, OF_CALLERS, approved, approved_for_call, approved_in_family};
+use crate::account::{called, rests};
+use crate::ctx::Ctx;
+use crate::data::node_form;
+use crate::event::DebtKind;
+use crate::instance::{Activity, Instance};
+use crate::key::LocalId;
+use crate::model;
+
+/// The variables that a branch sees with such a value, which nobody here has approved either.
+pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
+    let state = ctx.state();
+    if state.account().waived_at(DebtKind::Value, OF_CALLERS).is_some() {
+        return Vec::new();
+    }
+    let found = in_caller(ctx, |caller, call| {
+        let differs = |name: &String| {
+            let own = state.variable(branch, name).filter(|it| **it != Value::Null);
+            own.is_some() && own != value_around(caller.state(), call.branch, name)
+        };
+        let at = state.branch(branch).path.last().map(|it| it.element);
+        let mut names = made_here(ctx, at);
+        names.extend(inputs(caller, call.element).filter_map(|it| it.target.first().cloned()));
+        names.retain(differs);
+        if names.is_empty() {
+            return Vec::new();
+        }
+        let (there, here) =
+            (approved_for_call(caller, call, false, DEPTH_MAX), approved(ctx, Some(branch), false));
+        let later = rests::changed(caller.state(), call.branch, call.revision, 0);
+        names.retain(|name| {
+            there.contains(name)
+                && !here.contains(name)
+                && later.iter().all(|it| *it.name != **name)
+        });
+        // The mapping of a call or of the work itself may turn approved values into what that needs.
+        names.retain(|name| match at.filter(|it| is_local_around(ctx, *it, name)) {
+            Some(at) => !is_converted(ctx, at, name, &approved_in_family(ctx, branch)),
+            None => is_calculated(ctx, name) || !is_converted(caller, call.element, name, &there),
+        });
+        names.into_iter().collect()
+    });
+    found.unwrap_or_default()
+}
+
+/// True if a variable has the value that the caller has under that name.
+pub(super) fn agrees(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
+    let agrees = |caller: &Ctx<'_>, call: &Activity| {
+        let own = ctx.state().variable(branch, name);
+        own.is_some()
+            && own == value_around(caller.state(), call.branch, name)
+            && !is_converted(
+                caller,
+                call.element,
+                name,
+                &approved_for_call(caller, call, false, DEPTH_MAX),
+            )
+    };
+    in_caller(ctx, agrees) == Some(true)
+}
+
+fn in_caller<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>, &Activity) -> T) -> Option<T> {
+    let parent = ctx.state().parent()?;
+    let read = |caller: &Ctx<'_>| Some(read(caller, caller.state().activity(parent.call)?));
+    called::inside(ctx, parent.instance, read).flatten()
+}
+
+/// A variable without the local ones of the activity that a branch is at.
+fn value_around<'s>(state: &'s Instance, branch: LocalId, name: &str) -> Option<&'s Value> {
+    state.held_by(state.holder_around(branch, name)?)?.get(name)
+}
+
+/// The variables to which the form gives values, and the input mappings at an element or around it.
+fn made_here(ctx: &Ctx<'_>, at: Option<ElementIndex>) -> BTreeSet<String> {
+    let mut defaults = ctx.model.form().defaults.clone();
+    node_form::add_defaults(ctx.model, &mut defaults);
+    let calculated = ctx.model.definition().form.iter().filter(|it| it.calculate.is_some());
+    let around = std::iter::successors(at, |it| ctx.element(*it).parent);
+    let mapped = around.flat_map(|it| &ctx.element(it).extras().inputs);
+    let names = calculated.map(|it| &it.name).chain(mapped.filter_map(|it| it.target.first()));
+    names.cloned().chain(defaults.keys().map(ToString::to_string)).collect()
+}
+
+fn is_calculated(ctx: &Ctx<'_>, name: &str) -> bool {
+    ctx.model.field(name).is_some_and(|it| it.calculate.is_some())
+}
+
+fn is_local_around(ctx: &Ctx<'_>, at: ElementIndex, name: &str) -> bool {
+    let around = std::iter::successors(Some(at), |it| ctx.element(*it).parent);
+    around.flat_map(|it| model::locals(ctx.element(it))).any(|it| it == name)
+}
+
+fn inputs<'a>(ctx: &Ctx<'a>, element: ElementIndex) -> impl Iterator<Item = &'a Mapping> {
+    let source = ctx.element(element);
+    let of_call = match &source.kind {
+        ElementKind::CallActivity(call) => Some(call.own.inputs.iter().chain(&call.inputs)),
+        _ => None,
+    };
+    source.extras().inputs.iter().chain(of_call.into_iter().flatten())
+}
+
+/// True if a mapping of an element makes a variable of approved values, or if the variable is made of the item of
+/// a run at that element or around it.
+fn is_converted(ctx: &Ctx<'_>, at: ElementIndex, name: &str, approved: &BTreeSet<String>) -> bool {
+    let around = || std::iter::successors(Some(at), |it| ctx.element(*it).parent);
+    let items = around().filter_map(|it| match &ctx.element(it).extras().repeat {
+        Some(Repeat::MultiInstance(rules)) => rules.element_variable.as_deref(),
+        _ => None,
+    });
+    let items = Vec::from_iter(items);
+    let sources = |element| {
+        let own = inputs(ctx, element).filter(|it| it.target.first().is_some_and(|it| it == name));
+        own.flat_map(|it| ctx.model.read_by_mappings(std::slice::from_ref(it)))
+    };
+    let is_approved = |read: &str| approved.iter().any(|it| ctx.model.made_of(it).contains(read));
+    items.contains(&name)
+        || around().flat_map(sources).any(|it| items.contains(&&**it))
+        || sources(at).any(|it| is_approved(it))
+}

@@ -1,0 +1,86 @@
+//! What the files of callers and called processes compute and read. Nothing here reads a value.
+
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind, Mapping};
+
+use super::{DEPTH_MAX, handed, is_named_from, newest_called};
+use crate::account::called;
+use crate::ctx::Ctx;
+use crate::model::{self, Model};
+
+/// True if a file computes a variable at an element, or in the process that this calls.
+pub(crate) fn computes(ctx: &Ctx<'_>, model: &Model, element: ElementIndex, name: &str) -> bool {
+    computes_within(ctx, (model, element), name, DEPTH_MAX)
+}
+
+fn computes_within(
+    ctx: &Ctx<'_>,
+    (model, element): (&Model, ElementIndex),
+    name: &str,
+    depth: usize,
+) -> bool {
+    let source = model.definition().element(element);
+    let ElementKind::CallActivity(call) = &source.kind else {
+        return model::results(source).any(|it| it == name);
+    };
+    let called = called_at(ctx, model, element).filter(|_| depth > 0);
+    let is_computed_there = |name: &str| {
+        called.as_deref().is_some_and(|called| {
+            elements(called).any(|it| computes_within(ctx, (called, it), name, depth - 1))
+        })
+    };
+    // A mapping that only hands on what people have entered computes nothing.
+    let computes = |mapping: &Mapping| {
+        let mut read = model.read_by_mappings(std::slice::from_ref(mapping));
+        !read.any(|it| model.copies(mapping, it) && !is_computed_there(it))
+    };
+    let outputs = call.outputs.iter().chain(&source.extras().outputs);
+    let mut own = outputs.filter(|it| it.target.first().is_some_and(|it| it == name)).peekable();
+    if own.peek().is_some() { own.any(computes) } else { is_computed_there(name) }
+}
+
+/// True if the process that an element calls computes a variable from its own value.
+pub(crate) fn builds_on(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
+    let called = called_at(ctx, ctx.model, call);
+    called.is_some_and(|it| is_any_from(ctx, &it, &|it| it.builds_on(name), DEPTH_MAX))
+}
+
+/// True if a task of this process guards something, or one of a process that it calls or is called by.
+pub(crate) fn has_guards(ctx: &Ctx<'_>) -> bool {
+    let has_own =
+        |ctx: &Ctx<'_>| is_any_from(ctx, ctx.model, &|it| !it.guarded().is_empty(), DEPTH_MAX);
+    has_own(ctx) || is_any_caller(ctx, &has_own)
+}
+
+/// True if the process that an element calls names a variable, or what it gets of that.
+pub(crate) fn is_named_by_called(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
+    called_at(ctx, ctx.model, call).is_some_and(|called| {
+        handed(ctx.model, call, name).iter().any(|it| is_named_from(ctx, &called, it, DEPTH_MAX))
+    })
+}
+
+/// True if an expression or a guard of a caller names a variable.
+pub(crate) fn is_named_by_callers(ctx: &Ctx<'_>, name: &str) -> bool {
+    is_any_caller(ctx, &|caller| caller.model.used_names().contains(name))
+}
+
+fn is_any_caller(ctx: &Ctx<'_>, is_it: &dyn Fn(&Ctx<'_>) -> bool) -> bool {
+    let read = |caller: &Ctx<'_>| is_it(caller) || is_any_caller(caller, is_it);
+    ctx.state().parent().is_some_and(|it| called::inside(ctx, it.instance, read) == Some(true))
+}
+
+fn is_any_from(ctx: &Ctx<'_>, model: &Model, is_it: &dyn Fn(&Model) -> bool, depth: usize) -> bool {
+    let mut called = elements(model).filter_map(|it| called_at(ctx, model, it));
+    is_it(model) || (depth > 0 && called.any(|it| is_any_from(ctx, &it, is_it, depth - 1)))
+}
+
+/// The process that an element has called last, or would call now.
+fn called_at(ctx: &Ctx<'_>, model: &Model, element: ElementIndex) -> Option<Arc<Model>> {
+    let last = ctx.state().account().called(element).filter(|_| std::ptr::eq(model, ctx.model));
+    ctx.library.model(&last.cloned().or_else(|| newest_called(ctx, model, element))?)
+}
+
+fn elements(model: &Model) -> impl Iterator<Item = ElementIndex> {
+    (0u32..).map(ElementIndex).take(model.definition().elements.len())
+}
