@@ -6,22 +6,22 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Mapping};
+use bpmn::{CallActivity, Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::refusals::Read;
 use super::trail::{Trail, has_fallen_through, is_told_apart};
-use super::{Entry, Point, calls, can_reach, refusals, refused_ends, rests, way, words};
+use super::{Entry, Point, calls, can_reach, choices, refusals, refused_ends, rests, way, words};
 use crate::back::Spot;
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
-
+use crate::data::computed;
 use crate::event::{DebtKind, Outcome, OutcomeClass};
 use crate::flow::route;
 use crate::instance::{ActivityState, Instance, Measure, OUTCOME_VARIABLES, Visit};
 use crate::key::Key;
-use crate::model::Role;
 use crate::model::readers::{Reader, at_place};
+use crate::model::{self, Role};
 use crate::{approval, is_refusal};
 
 /// Reads another instance of the family. None if it is not there any more.
@@ -267,29 +267,24 @@ pub(super) fn had_approved(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     approved.is_some_and(|approved| names.iter().any(|it| approved.contains(it)))
 }
 
-/// The variables that were changed and approved in a called instance, and did not come back. The caller
-/// has values that nobody there has approved.
+/// The variables whose copies were changed in a called instance that guards them, and did not come back. The
+/// caller has values that nobody there has approved.
 pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let source = ctx.element(visit.element);
     let ElementKind::CallActivity(call) = &source.kind else { return None };
     let broken_off = state.account().broken_off(visit);
     let has_results = broken_off.is_none_or(|it| it.is_by_error);
-    let takes_all = call.own.all_out || (call.all_out && source.extras().outputs.is_empty());
-    let opened_at = state.account().opening(visit.element)?.at;
-    if (has_results && takes_all && source.extras().inputs.is_empty())
+    let mut opened_at = state.account().opening(visit.element)?.at;
+    if computed::is_run(state, spot.branch, visit.element) {
+        opened_at = opened_at.min(visit.gave);
+    }
+    if (has_results && takes_all(source, call) && model::locals(source).next().is_none())
         || opened_at > visit.gave
         || state.account().waived_at(DebtKind::Value, visit.gave).is_some()
     {
         return None;
     }
-    let outputs = [&call.outputs, &call.own.outputs, &source.extras().outputs];
-    let came_back = |name: &str| {
-        let mut read = outputs.iter().flat_map(|it| ctx.model.read_by_mappings(it));
-        let is_local =
-            source.extras().inputs.iter().any(|it| it.target.first().is_some_and(|it| it == name));
-        has_results && ((takes_all && !is_local) || read.any(|it| &**it == name))
-    };
     let mut own = state.variables_seen(spot.branch);
     let changed = rests::changed(state, spot.branch, opened_at, 0);
     own.retain(|name, _| {
@@ -298,14 +293,12 @@ pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     });
     let children = visit.called.iter().copied().chain(broken_off.map(|it| it.child));
     let differing = |there: &Ctx<'_>| {
-        let (approved, root) = (calls::approved(there, None, false), Instance::ROOT_BRANCH);
-        let mut changed = rests::changed(there.state(), root, 0, 0);
-        changed.retain(|it| approved.contains(&*it.name) && !came_back(&it.name));
+        let mut changed = changed_under_guard(there);
+        changed.retain(|it| !(has_results && comes_back(ctx, spot, call, it)));
         let differs = |(name, value): &(&Arc<str>, &Value)| {
             let names = calls::handed(ctx.model, visit.element, name);
-            let mut changed =
-                changed.iter().filter(|it| names.iter().any(|name| *name == *it.name));
-            changed.any(|it| there.state().variable(root, &it.name) != Some(value))
+            let mut changed = changed.iter().filter(|it| names.iter().any(|name| **name == ***it));
+            changed.any(|it| there.state().variable(Instance::ROOT_BRANCH, it) != Some(value))
         };
         own.iter().filter(differs).map(|(name, _)| name.to_string()).collect::<Vec<_>>()
     };
@@ -316,4 +309,42 @@ pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         names: names.into_iter().collect(),
         ..Entry::new(DebtKind::Value, state, spot, visit.gave)
     })
+}
+
+/// The variables that have changed in an instance and were approved there. If it has completed, also those that a
+/// person has changed, so that its lines may have left out who guards them.
+fn changed_under_guard(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
+    let (state, approved) = (ctx.state(), calls::approved(ctx, None, false));
+    let has_completed = state.outcome().is_some_and(|it| it.class == OutcomeClass::Completed);
+    let is_entered = |name: &str| state.writer_of(name).is_some_and(|it| !it.person.is_empty());
+    let mut changed = rests::changed(state, Instance::ROOT_BRANCH, 0, 0);
+    changed.retain(|it| {
+        approved.contains(&*it.name)
+            || (has_completed
+                && it.was_set()
+                && is_entered(&it.name)
+                && choices::is_guarded(ctx, &it.name))
+    });
+    changed.into_iter().map(|it| it.name).collect()
+}
+
+fn takes_all(source: &Element, call: &CallActivity) -> bool {
+    call.own.all_out || (call.all_out && source.extras().outputs.is_empty())
+}
+
+/// True if a call hands the value of a variable back, under any name. A yes or no that is made of it is not the value.
+fn comes_back(ctx: &Ctx<'_>, spot: Spot, call: &CallActivity, name: &str) -> bool {
+    let source = ctx.element(spot.visit(ctx.state()).element);
+    let carries = |mapping: &Mapping| {
+        let made = mapping.target.first().and_then(|it| ctx.state().variable(spot.branch, it));
+        ctx.model.read_by_mappings(std::slice::from_ref(mapping)).any(|it| &**it == name)
+            && (!matches!(made, Some(Value::Bool(_))) || ctx.model.copies(mapping, name))
+    };
+    let collected = match &source.extras().repeat {
+        Some(Repeat::MultiInstance(rules)) if call.all_out => rules.output_element.as_ref(),
+        _ => None,
+    };
+    (takes_all(source, call) && model::locals(source).all(|it| it != name))
+        || call.outputs.iter().chain(&call.own.outputs).chain(&source.extras().outputs).any(carries)
+        || collected.is_some_and(|it| ctx.model.read_by(it).any(|it| &**it == name))
 }
