@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression};
+use bpmn::{ElementIndex, ElementKind, Expression, Trigger};
 use expr::Value;
 
 use super::stale::{Made, Stale, Values};
@@ -49,6 +49,7 @@ impl Walk<'_, '_> {
     /// The variables that an element may have set with other values, because what steers it reads a stale one.
     pub(super) fn steered(&mut self, step: Step<'_>) -> Vec<Made> {
         let (ctx, element) = (self.ctx, step.visit.element);
+        self.judge_missed_conditions(step);
         let (source, seen) = (ctx.element(element), self.seen(step, step.at));
         if seen.is_empty() || computed::is_run(ctx.state(), step.spot.branch, element) {
             return Vec::new();
@@ -78,6 +79,32 @@ impl Walk<'_, '_> {
         let own = ctx.model.set_within(element);
         made.extend(own.map(|name| cause.makes(&name.into(), None, step.until)));
         made
+    }
+
+    /// A condition at the boundary of an activity is not checked against the values that this is completed with.
+    /// If it holds for them, its event was left out.
+    fn judge_missed_conditions(&mut self, step: Step<'_>) {
+        let (ctx, branch, element) = (self.ctx, step.spot.branch, step.visit.element);
+        if computed::is_run(ctx.state(), branch, element) {
+            return;
+        }
+        for event in ctx.element(element).boundary.iter().copied() {
+            let ElementKind::BoundaryEvent { catch, .. } = &ctx.element(event).kind else {
+                continue;
+            };
+            for trigger in &catch.triggers {
+                let Trigger::Condition { condition, .. } = trigger else { continue };
+                let entered = entered_at(ctx.state(), step.spot);
+                let seen = self.read(Step { at: entered, ..step });
+                let Some(cause) = seen.cause(ctx.model.read_by(condition)) else { continue };
+                let mut visits = ctx.state().visits_that_stand().into_iter();
+                let has_fired = visits.any(|(_, it)| it.element == event && it.gave > entered);
+                let value = evaluate::value_with(ctx, branch, condition, &seen.known());
+                if !has_fired && value.is_ok_and(|it| it == Value::Bool(true)) {
+                    self.judge_exits(step, &cause, |it| it == event);
+                }
+            }
+        }
     }
 
     /// False only if an expression is known to give what it gave.
