@@ -8,6 +8,7 @@
 mod stale;
 mod results;
 mod unknown;
+pub(super) mod overwritten;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Repeat, Text};
 use expr::Value;
 
-use super::{Entry, Point, calls, can_reach, choices, elsewhere, rests, way};
+use super::{Entry, Point, calls, can_reach, choices, derived, elsewhere, rests, way};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
@@ -132,7 +132,7 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
             return Err(Rejection::FieldNotAllowed { node: source.id.clone(), fields });
         }
     }
-    Ok(())
+    derived::overwritten::check_writes(ctx, before)
 }
 
 /// True if an element hands on what it has in a local variable.

@@ -15,6 +15,7 @@ mod derived_values;
 mod unknown_values;
 mod other_choosers;
 mod rounds_and_calls;
+mod flags_and_copies;
 mod rework_loops;
 mod straight_back;
 mod cashiers;
