@@ -45,6 +45,8 @@ pub(super) struct Memory {
     values: Values,
     /// The values that it started with.
     given: Arc<Variables>,
+    /// The values that it had when its caller last returned into it.
+    given_again: Option<Arc<Variables>>,
     nodes: BTreeMap<ElementIndex, Arc<Node>>,
     /// The temporary steps that were inserted and not removed.
     steps: Vec<Step>,
@@ -160,6 +162,10 @@ impl Oracle<'_> {
             }
             Arc::make_mut(&mut family[place]).note(self, file, fact, &mut moment);
         }
+        if facts.iter().any(|it| matches!(it, Event::Instance(InstanceEvent::CalledAgain(_)))) {
+            let memory = Arc::make_mut(&mut family[place]);
+            memory.given_again = Some(memory.values.now.clone());
+        }
         Ok(())
     }
 
@@ -199,9 +205,10 @@ impl Oracle<'_> {
             }
             (Event::Variable(VariableEvent::Set(set)), Some(Writer::Called(node, child))) => {
                 let child = &family[*child];
+                let given = child.given_again.as_ref().unwrap_or(&child.given);
                 let mut names = set.variables.iter().filter(|(name, value)| {
                     ***name != *"decision"
-                        && child.given.get(*name) == Some(value)
+                        && given.get(*name) == Some(value)
                         && memory.values.now.get(*name) != Some(value)
                 });
                 names.next().map_or(Ok(()), |(name, _)| {

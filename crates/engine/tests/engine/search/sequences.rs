@@ -150,3 +150,19 @@ fn a_correction_of_one_part_of_a_split_flow_names_what_only_the_other_comes_to()
          correct pay user=root groups=admin reason=search",
     );
 }
+
+#[test]
+fn a_call_that_was_returned_into_hands_back_the_value_that_it_first_had() {
+    leads_to(
+        &["a"],
+        "approver behind a call, guarded",
+        "start by=ines $amount=100
+         deliver the start of called
+         [2] complete b user=bob decision=approve
+         [2] deliver news to the caller
+         return a user=ann to=b resubmit=replay $amount=900
+         deliver the return to [2]
+         [2] complete b user=bob decision=approve $amount=100
+         [2] deliver news to the caller",
+    );
+}
