@@ -25,7 +25,8 @@ use crate::model::Model;
 use crate::rejection::Rejection;
 
 pub(crate) use results::{
-    builds_on, computes, has_guards, is_named_by_called, is_named_by_callers,
+    computes, has_guards, is_named_by_called, is_named_by_callers, keeps, leads_to_payment,
+    records_work,
 };
 
 /// The id of the debt for values that were approved in a caller.

@@ -10,8 +10,8 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 
 use super::{
-    Entry, Point, called, can_approve, can_reach, has_effect, pays, refusals, rests, still_to_come,
-    tokens, way,
+    Entry, Point, called, calls, can_approve, can_reach, has_effect, refusals, rests,
+    still_to_come, tokens, way,
 };
 use crate::back::rules_of;
 use crate::ctx::Ctx;
@@ -34,7 +34,8 @@ struct Others {
 impl Others {
     fn of(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Self {
         let (state, definition) = (ctx.state(), ctx.model.definition());
-        let hosts = reminded(ctx, branch).into_iter().filter(|_| !pays(ctx.element(element)));
+        let hosts =
+            reminded(ctx, branch).into_iter().filter(|_| !calls::leads_to_payment(ctx, element));
         let hosts = hosts.map(Point::In);
         let mut behind = still_to_come(definition, &[Point::In(element)]);
         behind.extend(can_reach(definition, hosts, None).into_iter().map(Point::element));
@@ -130,7 +131,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     refusals.retain(|it| {
         // While a request is being mended, only payments and work behind its node wait.
         let needs_it = || {
-            pays(ctx.element(element))
+            calls::leads_to_payment(ctx, element)
                 || (ctx.model.is_main(element)
                     && still_to_come(definition, &[Point::Out(it.entry.element)])
                         .contains(&element))
@@ -156,7 +157,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
         || compensation::is_handler(state, branch)
         || !can_approve(definition, Point::In(element), None)
         || refusals::carries_one(ctx, branch, Point::In(element))
-        || (is_of_timer(ctx, element) && !pays(ctx.element(element)))
+        || (is_of_timer(ctx, element) && !calls::leads_to_payment(ctx, element))
     {
         return false;
     }

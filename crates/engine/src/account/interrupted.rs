@@ -9,13 +9,13 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Timer, Trigger};
 
 use super::words::is_approval;
-use super::{Entry, Point, called, choices, has_effect, pays, refusals, rests, still_to_come, way};
+use super::{Entry, Point, called, calls, choices, has_effect, pays, refusals, rests, way};
 use crate::REJECT;
 use crate::approval::{self, vote};
-use crate::back::Spot;
+use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::element::event_sub_process;
-use crate::event::DebtKind;
+use crate::event::{DebtKind, Done};
 use crate::instance::{Instance, ItemState, Visit};
 use crate::key::LocalId;
 
@@ -54,10 +54,25 @@ fn interrupted<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
         ElementKind::StartEvent(start) => &start.triggers,
         _ => return None,
     };
-    // The flow itself has led to the others.
-    let is_from_outside =
-        |it: &Trigger| !matches!(it, Trigger::Error(_) | Trigger::Escalation(_) | Trigger::Cancel);
-    triggers.iter().any(is_from_outside).then_some(Interrupted { element, region, at, triggers })
+    // What the flow itself has thrown is drawn for the way that it has taken.
+    let is_thrown =
+        |it: &Trigger| matches!(it, Trigger::Error(_) | Trigger::Escalation(_) | Trigger::Cancel);
+    let throws_beside = |it: &&Visit| {
+        let throws = match &ctx.element(it.element).kind {
+            ElementKind::EndEvent(end) => end.throws.as_slice(),
+            ElementKind::ThrowEvent(throws) => throws,
+            _ => &[],
+        };
+        !throws.is_empty() && it.left == 0 && !ctx.model.is_main(it.element)
+    };
+    (!triggers.iter().all(is_thrown) || visits_in(ctx, region, at).iter().any(throws_beside))
+        .then_some(Interrupted { element, region, at, triggers })
+}
+
+/// The visits in a region visit, up to a revision.
+fn visits_in<'c>(ctx: &'c Ctx<'_>, region: Option<LocalId>, until: u64) -> Vec<&'c Visit> {
+    let all = ctx.state().visits_in(Vec::from_iter(region)).into_iter().map(|it| it.1);
+    all.filter(|it| it.gave <= until).collect()
 }
 
 /// The places that tokens come to if no boundary event happens.
@@ -78,7 +93,9 @@ fn stands_for(
         let it = ctx.element(at);
         let approves =
             matches!(&it.kind, ElementKind::EndEvent(end) if !end.rejected) && it.parent.is_none();
-        pays(it) || ((has_effect(it) || approves) && behind.contains(&Point::In(at)))
+        let may_pay = has_effect(it) && it.extras().pays.is_none();
+        calls::leads_to_payment(ctx, at)
+            || ((may_pay || approves) && behind.contains(&Point::In(at)))
     })
 }
 
@@ -104,51 +121,73 @@ fn is_inside(ctx: &Ctx<'_>, element: ElementIndex, around: Option<ElementIndex>)
         .any(|it| it == around)
 }
 
-/// The guarded variables that have changed since a boundary event ended a visit, and that nobody behind the event
-/// guards.
+/// True if a person other than the initiator has approved at a visit, or in a process that it has called.
+fn has_approved(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let approves = |done: &Done| {
+        done.automatic.is_none()
+            && is_approval(done.decision.as_deref())
+            && done.handlers.iter().any(|it| Some(it.as_str()) != ctx.state().initiator())
+    };
+    let has_any = |there: &Ctx<'_>| {
+        there.state().visits_that_stand().iter().any(|it| has_approved(there, it.1))
+    };
+    !pays(ctx.element(visit.element))
+        && (visit.done.as_deref().is_some_and(approves)
+            || visit.called.iter().any(|it| called::inside(ctx, *it, has_any) == Some(true)))
+}
+
+/// The guarded variables that have changed since a boundary event ended a visit, once the flow has come to what
+/// the approval of that is for. Somebody else who guards them may have approved behind the event.
 pub(super) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<str>> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let (node, later) = (visit.element, &state.branch(spot.branch).path[spot.index + 1..]);
-    let event = event_behind(ctx, spot)
-        .filter(|_| interrupted(ctx, spot).is_some() && later.iter().all(|it| it.element != node));
-    let Some(event) = event else { return Vec::new() };
-    let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
-    let mut changed = rests::changed(state, spot.branch, visit.gave.max(waived), 0);
-    changed.retain(|it| it.was_set() && choices::concerns(ctx, node, &it.name, false));
-    if changed.is_empty() {
+    if event_behind(ctx, spot).and_then(|_| interrupted(ctx, spot)).is_none()
+        || later.iter().any(|it| it.element == node)
+    {
         return Vec::new();
     }
-    let mut ahead = still_to_come(ctx.model.definition(), &[Point::Out(event)]);
-    ahead.retain(|it| !is_inside(ctx, *it, Some(node)) && !is_inside(ctx, node, Some(*it)));
-    changed.retain(|it| !ahead.iter().any(|at| choices::concerns(ctx, *at, &it.name, false)));
-    let names = changed.into_iter().map(|it| it.name);
-    names.filter(|_| stands_for(ctx, node, ahead.iter().copied())).collect()
+    let standing = state.visits_that_stand();
+    let since = standing.iter().map(|it| it.1).filter(|it| it.gave > visit.gave);
+    let is_approved = |name: &str| {
+        since
+            .clone()
+            .any(|it| choices::concerns(ctx, it.element, name, false) && has_approved(ctx, it))
+    };
+    let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
+    let mut changed = rests::changed(state, spot.branch, visit.gave.max(waived), 0);
+    changed.retain(|it| {
+        it.was_set()
+            && choices::concerns(ctx, node, &it.name, false)
+            && !is_approved(&it.name)
+            && stands_for(ctx, node, since.clone().map(|it| it.element))
+    });
+    changed.into_iter().map(|it| it.name).collect()
 }
 
-/// The nodes that were still to come, and that had refused or were undone while the event was waited for. A date
-/// is waited for from the beginning.
-fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> Vec<ElementIndex> {
-    let (state, all) = (ctx.state(), ctx.state().visits_that_stand());
+/// The nodes that were still to come, and that had refused or lost their say while the event was waited for. A date
+/// is waited for from the beginning. Unless something is paid, only the say of a node that guards counts.
+fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<ElementIndex> {
+    let (state, own) = (ctx.state(), visits_in(ctx, it.region, it.at));
+    let all = state.visits_that_stand();
     let is_date = it.triggers.iter().any(|it| matches!(it, Trigger::Timer(Timer::Date(_))));
-    let below = it.region.map(|it| state.regions_below(it)).unwrap_or_default();
-    let own = all.iter().filter(|(region, visit)| below.contains(region) && visit.gave <= it.at);
-    let own: Vec<&Visit> = own.map(|it| it.1).collect();
-    let went_back = own.iter().any(|it| state.account().came_back_at(it).is_some());
+    let began = if is_date { 0 } else { own.iter().map(|it| it.gave).min().unwrap_or(it.at) };
     let open = own.iter().filter(|it| it.left == 0 && it.done.is_none() && it.region.is_none());
     let open = open.map(|it| it.element).chain(it.element.filter(|_| it.region.is_none()));
+    let guards = |node: ElementIndex| match ctx.element(node).kind {
+        ElementKind::CallActivity(_) => calls::has_guards(ctx),
+        _ => !rules_of(ctx, node).guarded.is_empty(),
+    };
     let is_owed = |node: &ElementIndex| {
         let visits = all.iter().map(|it| it.1).filter(|it| it.element == *node);
-        let decided = visits.clone().filter(|it| it.done.is_some() || !it.called.is_empty());
+        let decided = visits.filter(|it| it.done.is_some() || !it.called.is_empty());
         let last = decided.max_by_key(|it| it.number);
-        let number = last.map_or(0, |it| it.number);
-        let was_undone = (number + 1..=state.visits(*node)).count()
-            > visits.filter(|it| it.number > number).count();
-        let has_refused = last.is_some_and(|last| {
-            refusals::is_refused(ctx, last)
-                && last.gave <= it.at
-                && (is_date || own.iter().any(|it| std::ptr::eq(*it, last)))
-        });
-        has_refused || (was_undone && (is_date || went_back))
+        let is_meanwhile = |at: u64| (began..=it.at).contains(&at);
+        last.is_some_and(|last| refusals::is_refused(ctx, last) && is_meanwhile(last.gave))
+            || state.lost_say_at(*node).is_some_and(|(visit, at)| {
+                is_meanwhile(at)
+                    && last.is_none_or(|last| last.number < visit)
+                    && (is_paid || guards(*node))
+            })
     };
     let decides = |node: &ElementIndex| {
         let source = ctx.element(*node);
@@ -170,17 +209,11 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
         .filter(|it| state.account().waived_at(DebtKind::Decision, it.at).is_none());
     let Some(found) = found else { return Vec::new() };
     let since = way.iter().map(|it| it.visit(state)).filter(|it| it.gave > found.at);
-    let has_approved = |it: &Visit| {
-        it.done.as_deref().is_some_and(|done| {
-            done.automatic.is_none()
-                && is_approval(done.decision.as_deref())
-                && done.handlers.iter().any(|it| Some(it.as_str()) != state.initiator())
-        }) && !pays(ctx.element(it.element))
-    };
-    if since.clone().any(has_approved) {
+    if since.clone().any(|it| has_approved(ctx, it)) {
         return Vec::new();
     }
-    let mut nodes = unanswered(ctx, &found);
+    let is_paid = since.clone().any(|it| calls::leads_to_payment(ctx, it.element));
+    let mut nodes = unanswered(ctx, &found, is_paid);
     let whole = Interrupted {
         element: None,
         region: Some(Instance::ROOT_REGION),
@@ -188,11 +221,10 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
         triggers: &[],
     };
     let is_owed_in =
-        |call| called::inside(ctx, call, |there| !unanswered(there, &whole).is_empty());
-    if state.account().broken_off(spot.visit(state)).and_then(|it| is_owed_in(it.child))
-        == Some(true)
-    {
-        nodes.extend(found.element.filter(|_| nodes.is_empty()));
+        |call| called::inside(ctx, call, |there| !unanswered(there, &whole, is_paid).is_empty());
+    let call = state.account().broken_off(spot.visit(state));
+    if nodes.is_empty() && call.and_then(|it| is_owed_in(it.child)) == Some(true) {
+        nodes.extend(found.element);
     }
     nodes.retain(|node| stands_for(ctx, *node, since.clone().map(|it| it.element)));
     let entry =

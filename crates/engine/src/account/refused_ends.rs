@@ -7,7 +7,7 @@
 use bpmn::{ElementIndex, ElementKind, EndEvent, Repeat};
 
 use super::{
-    Point, called, calls, can_approve, elsewhere, open_work, pays, refusals, still_to_come, way,
+    Point, called, calls, can_approve, elsewhere, open_work, refusals, still_to_come, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -102,7 +102,7 @@ impl Refused<'_> {
         let path = &state.branch(self.spot.branch).path;
         let chose_at = path.iter().rfind(|it| it.decision.is_some()).unwrap_or(&path[0]).gave;
         // A reminder belongs to its task, and what the refusal has started is drawn for it.
-        let is_payment = pays(ctx.element(element));
+        let is_payment = calls::leads_to_payment(ctx, element);
         let is_free = !ctx.model.is_main(element)
             && !is_payment
             && (state.branch(branch).path[0].gave > chose_at

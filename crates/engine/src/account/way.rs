@@ -156,7 +156,7 @@ pub(crate) fn can_reach(
 }
 
 /// All places that can be reached from these, without passing any wall.
-pub(super) fn reach_until(
+pub(crate) fn reach_until(
     definition: &Definition,
     from: impl IntoIterator<Item = Point>,
     is_wall: impl Fn(Point) -> bool,

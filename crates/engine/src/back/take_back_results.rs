@@ -84,7 +84,7 @@ fn before_flags(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier {
             && readers.iter().all(|it| behind.contains(&Point::Out(*it)))
             && (!readers.is_empty() || is_read_in_family())
             && !model.builds_on(name)
-            && !makers.iter().any(|it| calls::builds_on(ctx, *it, name))
+            && !makers.iter().any(|it| calls::keeps(ctx, *it, name))
     };
     let mut values = before(ctx, &undone);
     values.retain(|(_, name), _| is_flag(name));

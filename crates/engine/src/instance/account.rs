@@ -288,6 +288,7 @@ impl Instance {
             Event::Activity(ActivityEvent::Cancelled(it)) => {
                 self.enter_end_of_task(it.activity);
                 self.enter_end_of_call(it.activity, false);
+                self.enter_dropped_return(it.activity);
             }
             Event::Throw(ThrowEvent::Error(it)) if it.caught_by.is_some() => {
                 if let Place::Activity(call) = self.branch(it.branch).at {
@@ -333,6 +334,7 @@ impl Instance {
         if let BackEvent::WentBack(went) = event {
             let visit = (went.to, self.visits(went.to) + 1);
             self.account.seldom().came_back.insert(visit, revision);
+            self.enter_undone_says(went);
         }
         match event {
             BackEvent::WentStraightBack(it) => self.enter_passing(it.branch),

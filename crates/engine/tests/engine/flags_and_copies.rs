@@ -254,16 +254,17 @@ fn a_called_process_does_not_pay_a_value_of_its_own_under_an_approved_name() {
              </fields></extensionElements>\nstart s -> b\nuser b -> pay\n{PAY}"
         )
     };
+    let marked = field("").replace("job pay", "job pay pays=true");
     let inside = |source: &str| {
         let local = mapping("input", source, "amount");
         format!(
-            "start s -> b\nuser b -> p\nsub p -> e {{\n{local}\nstart ps -> pay\njob pay -> pe\nend pe\n}}\nend e"
+            "start s -> b\nuser b -> p\nsub p -> e {{\n{local}\nstart ps -> pay\njob pay pays=true -> pe\nend pe\n}}\nend e"
         )
     };
     let own = |source: &str| {
         let local = mapping("input", source, "amount");
         format!(
-            "start s -> b\nuser b -> pay\n<serviceTask id='pay' quorate:jobType='pay'>{local}</serviceTask>\nflow pay -> e\nend e"
+            "start s -> b\nuser b -> pay\n<serviceTask id='pay' quorate:jobType='pay' quorate:pays='true'>{local}</serviceTask>\nflow pay -> e\nend e"
         )
     };
     let given =
@@ -278,8 +279,9 @@ fn a_called_process_does_not_pay_a_value_of_its_own_under_an_approved_name() {
         (all(), inside("amount"), false),
         (all(), own("price * 900"), true),
         (all(), own("amount * 100"), false),
-        (given("price * 900"), field(""), true),
-        (given("amount / 2"), field(""), false),
+        (given("price * 900"), marked.clone(), true),
+        (given("amount / 2"), marked, false),
+        (given("price * 900"), field(""), false),
     ] {
         let caller = format!("start s -> a\n{CFO} -> c\n{call}\nflow c -> e\nend e");
         let mut family = Family::start(&caller, called.clone().leak());
@@ -402,4 +404,61 @@ fn the_runs_of_a_changed_collection_come_to_an_end() {
         }
     }
     assert!(wrong.is_empty(), "{wrong:?}");
+}
+
+#[test]
+fn what_records_a_payment_is_not_taken_back() {
+    let again = "return b user=bob to=d; complete d user=ines; complete a user=cfo";
+    let tail = "user b assignee=bob -> e\nend e";
+    let total = format!(
+        "{DRAFT} -> a\n{CFO} -> g\nxor g -> p [= paid < amount], b default\njob p -> k\n{}\nflow k -> b\n{tail}",
+        computes("k", "paid", "paid + amount")
+    );
+    let acts =
+        format!("complete d user=ines $paid=0; complete a user=cfo; complete-job p; {again}");
+    assert_eq!(state_after(&total, &acts), "b");
+
+    let once = format!(
+        "start s -> g\nxor g -> e [= paid = true], p default\njob p -> k\n{}\nflow k -> e\nend e",
+        computes("k", "paid", "true")
+    );
+    let caller = format!("{DRAFT} -> a\n{CFO} -> c\nCALL\nflow c -> b\n{tail}");
+    let mut family = Family::start(&caller, once.leak());
+    family.caller("complete d user=ines $paid=false; complete a user=cfo");
+    family.child("complete-job p");
+    family.caller(again);
+    assert_eq!(family.state(), "b");
+}
+
+#[test]
+fn a_list_of_comments_and_a_count_of_approved_rounds_stay() {
+    for (first, next, read) in [("[]", "append(seen, 1)", "count(seen)"), ("0", "seen + 1", "seen")]
+    {
+        let process = format!(
+            "start s -> i\n{}\nflow i -> d\nuser d assignee=ines -> a\n{CFO} -> x
+            xor x -> k [= decision = \"approve\"], b default\n{}\nflow k -> g
+            xor g -> m [= {read} = 2], b default\nuser m assignee=mia -> b\n{BUY}",
+            computes("i", "seen", first),
+            computes("k", "seen", next)
+        );
+        let round = "complete d user=ines; complete a user=cfo";
+        assert_eq!(
+            state_after(&process, &format!("{round}; return b user=bob to=d; {round}")),
+            "m"
+        );
+    }
+}
+
+#[test]
+fn a_called_process_does_not_pay_what_it_has_set_under_a_name_that_it_did_not_get() {
+    let call = call("propagateAllParentVariables='false'", "");
+    let caller = format!("start s -> a\n{CFO} -> c\n{call}\nflow c -> e\nend e");
+    for (amount, stops) in [(100, false), (90_000, true)] {
+        let called = "start s -> b\nuser b -> pay\njob pay pays=true -> e\nend e";
+        let mut family = Family::start(&caller, called);
+        family.caller("complete a user=cfo");
+        family.members[1].may_stop = true;
+        family.child(&format!("complete b $amount={amount}"));
+        assert_eq!(family.members[1].instance.incidents().len(), usize::from(stops));
+    }
 }

@@ -4,6 +4,7 @@ use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
 use crate::rework_loops::{CASHIER, CFO};
+use crate::support::model;
 
 const PAY: &str = "job pay -> e\nend e outcome=e";
 const HOUR: &str = "wait 3600000";
@@ -177,4 +178,82 @@ fn nothing_is_paid_after_a_rejected_end_beside_the_flow() {
     }
     let acts = format!("complete a user=ann; {HOUR}");
     assert_eq!(state_after(&format!("{flow}\n{event}"), &acts), "rejected no");
+}
+
+#[test]
+fn somebody_who_has_never_answered_is_passed_also_after_the_flow_has_gone_back() {
+    let process = timed(&cfo_and_buyer(), "pay");
+    let acts = format!("complete a user=cfo; set $amount=50; complete a user=cfo; {HOUR}");
+    assert_eq!(state_after(&process, &acts), "pay");
+    let acts = format!("complete a user=cfo; return b user=bob to=a; complete a user=cfo; {HOUR}");
+    assert_eq!(state_after(&process, &acts), "pay");
+    says(
+        &state_after(&process.replace("job pay", "job pay pays=true"), &acts),
+        "b lacks the approval",
+    );
+}
+
+#[test]
+fn a_person_in_a_called_process_may_approve_behind_the_event() {
+    let process = timed(&cfo_and_buyer(), "c\nCALL\nflow c -> pay");
+    let mut family = started(&process, "start s -> m\nuser m assignee=mia -> e\nend e");
+    family.caller(&format!("{RAISED}; {HOUR}"));
+    family.child("complete m user=mia");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_timer_interrupts_also_through_an_error() {
+    let late = "sub w event {\nstart ws duration=PT1H keep -> we\nend we error=LATE\n}";
+    let process = timed(&format!("{}\n{late}", cfo_and_buyer()), "pay")
+        .replace("on=p duration=PT1H", "on=p error=LATE");
+    says(&state_after(&process, &format!("{RAISED}; {HOUR}")), LACKS);
+    assert_eq!(state_after(&process, HOUR), "pay");
+}
+
+#[test]
+fn a_timer_passes_nobody_who_wants_to_return() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> a\nuser a who=ann,bob +mode=all +guarded=amount back.strategy=last_submitter -> pay
+        boundary t on=a duration=PT1H -> pay\n{PAY}"
+    );
+    let acts = format!("complete d user=ines; return a user=ann to=d; {HOUR}");
+    says(&state_after(&process, &acts), LACKS);
+}
+
+#[test]
+fn a_guard_behind_the_event_answers_for_a_value_only_by_approving_it() {
+    let second = "user g assignee=gus +guarded=amount";
+    for behind in [
+        format!("xor x -> g [= region = 1], pay default\n{second} -> pay\n{PAY}"),
+        format!("xor x -> pay\njob pay -> g\n{second} -> e\nend e"),
+    ] {
+        let process = format!(
+            "start s -> a\n{CFO} -> x\nboundary t on=a duration=PT1H -> b\nuser b assignee=bob -> x\n{behind}"
+        );
+        let acts = format!("{HOUR}; complete b user=bob $amount=90000 $region=2");
+        assert_eq!(state_after(&process, &acts), "a", "{behind}");
+    }
+}
+
+#[test]
+fn a_call_that_pays_is_a_payment() {
+    let process = "start s -> a\nuser a assignee=ann -> c\nCALL\nflow c -> e\nend e outcome=e
+        boundary t on=a duration=PT1H keep -> no\nend no outcome=no rejected";
+    for (called, wanted) in [
+        ("start s -> pay\njob pay pays=true -> e\nend e", "rejected no"),
+        ("start s -> mail\njob mail -> e\nend e", "c"),
+    ] {
+        let mut family = started(process, called);
+        family.members[0].library.next = Some(model(called));
+        family.caller(&format!("{HOUR}; complete a user=ann"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_timer_passes_nobody_who_is_asked_again_further_inside() {
+    let inner = "sub a -> pe {\nstart qs -> n\nuser n who=cfo +guarded=amount -> b\nuser b -> qe\nend qe\n}";
+    let acts = format!("complete n user=cfo; complete b $amount=90000; {HOUR}");
+    says(&state_after(&timed(inner, "pay"), &acts), "n lacks the approval");
 }

@@ -1,5 +1,5 @@
 //! A called instance can have another value than its caller has approved without any change: a calculated field,
-//! a default or an input mapping has given it one under the same name.
+//! a default, an input mapping or a first write has given it one under the same name.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use bpmn::{ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::{DEPTH_MAX, OF_CALLERS, approved, approved_for_call, approved_in_family};
-use crate::account::{called, rests};
+use crate::account::{called, pays, rests};
 use crate::ctx::Ctx;
 use crate::data::node_form;
 use crate::event::DebtKind;
@@ -27,8 +27,16 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
             own.is_some() && own != value_around(caller.state(), call.branch, name)
         };
         let at = state.branch(branch).path.last().map(|it| it.element);
-        let mut names = made_here(ctx, at);
-        names.extend(inputs(caller, call.element).filter_map(|it| it.target.first().cloned()));
+        let mut names = of_form(ctx);
+        // Other work may use the name for something else, such as the title of a mail.
+        if let Some(at) = at.filter(|it| pays(ctx.element(*it))) {
+            let around = std::iter::successors(Some(at), |it| ctx.element(*it).parent);
+            let own = around.flat_map(|it| &ctx.element(it).extras().inputs);
+            let mappings = own.chain(inputs(caller, call.element));
+            names.extend(mappings.filter_map(|it| it.target.first().cloned()));
+            let changed = rests::changed(state, branch, 0, 0).into_iter();
+            names.extend(changed.filter(|it| !it.was_set()).map(|it| it.name.to_string()));
+        }
         names.retain(differs);
         if names.is_empty() {
             return Vec::new();
@@ -78,15 +86,12 @@ fn value_around<'s>(state: &'s Instance, branch: LocalId, name: &str) -> Option<
     state.held_by(state.holder_around(branch, name)?)?.get(name)
 }
 
-/// The variables to which the form gives values, and the input mappings at an element or around it.
-fn made_here(ctx: &Ctx<'_>, at: Option<ElementIndex>) -> BTreeSet<String> {
+/// The variables to which the form gives values.
+fn of_form(ctx: &Ctx<'_>) -> BTreeSet<String> {
     let mut defaults = ctx.model.form().defaults.clone();
     node_form::add_defaults(ctx.model, &mut defaults);
     let calculated = ctx.model.definition().form.iter().filter(|it| it.calculate.is_some());
-    let around = std::iter::successors(at, |it| ctx.element(*it).parent);
-    let mapped = around.flat_map(|it| &ctx.element(it).extras().inputs);
-    let names = calculated.map(|it| &it.name).chain(mapped.filter_map(|it| it.target.first()));
-    names.cloned().chain(defaults.keys().map(ToString::to_string)).collect()
+    calculated.map(|it| it.name.clone()).chain(defaults.keys().map(ToString::to_string)).collect()
 }
 
 fn is_calculated(ctx: &Ctx<'_>, name: &str) -> bool {

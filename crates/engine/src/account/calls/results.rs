@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Mapping};
 
 use super::{DEPTH_MAX, handed, is_named_from, newest_called};
-use crate::account::called;
+use crate::account::{Point, called, has_effect, pays, still_to_come};
 use crate::ctx::Ctx;
 use crate::model::{self, Model};
 
@@ -40,10 +40,32 @@ fn computes_within(
     if own.peek().is_some() { own.any(computes) } else { is_computed_there(name) }
 }
 
-/// True if the process that an element calls computes a variable from its own value.
-pub(crate) fn builds_on(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
-    let called = called_at(ctx, ctx.model, call);
-    called.is_some_and(|it| is_any_from(ctx, &it, &|it| it.builds_on(name), DEPTH_MAX))
+/// True if the process that an element calls needs a result in its next round: it builds on it, or learns from it
+/// that work has gone out.
+pub(crate) fn keeps(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
+    let keeps = |it: &Model| it.builds_on(name) || records_work(it, name);
+    called_at(ctx, ctx.model, call).is_some_and(|it| is_any_from(ctx, &it, &keeps, DEPTH_MAX))
+}
+
+/// True if a variable is computed by work that goes out, or behind it, and is read before that work.
+pub(crate) fn records_work(model: &Model, name: &str) -> bool {
+    let (definition, readers) = (model.definition(), model.choosing_by(name));
+    let ahead = |at: ElementIndex| still_to_come(definition, &[Point::In(at)]);
+    let makes = |at: &ElementIndex| model::results(definition.element(*at)).any(|it| it == name);
+    let behind_readers = readers.iter().flat_map(|it| ahead(*it));
+    let mut work = behind_readers.filter(|it| has_effect(definition.element(*it)));
+    work.any(|it| ahead(it).iter().any(makes))
+}
+
+/// True if an element pays, or something in the process that it calls.
+pub(crate) fn leads_to_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let has_payment = |it: &Model| it.definition().elements.iter().any(pays);
+    let source = ctx.element(element);
+    source.extras().pays.unwrap_or_else(|| {
+        matches!(source.kind, ElementKind::CallActivity(_))
+            && called_at(ctx, ctx.model, element)
+                .is_some_and(|it| is_any_from(ctx, &it, &has_payment, DEPTH_MAX))
+    })
 }
 
 /// True if a task of this process guards something, or one of a process that it calls or is called by.

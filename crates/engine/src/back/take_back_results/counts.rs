@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use bpmn::ElementIndex;
 use expr::{Decimal, Value};
 
 use super::{Earlier, has_written};
-use crate::account::{Point, can_approve};
+use crate::account::{Point, can_approve, has_effect};
 use crate::approval::is_approval;
 use crate::back::{rules_of, straight_back};
 use crate::ctx::Ctx;
@@ -48,31 +49,33 @@ pub(super) fn without(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
     values
 }
 
-/// True if a visit has counted the approval before it, and not the round: it has read the decision, or it counts
-/// for a guarding task with other data or as one of several steps.
+/// True if a visit has counted the approval before it as one of several, for lines or people that are chosen by the
+/// count. Then it has read the decision, or the task guards something. What is counted behind work records that work.
 fn counts_approval(ctx: &Ctx<'_>, undone: &[&Visit], step: &Visit, name: &str) -> bool {
     let (model, definition) = (ctx.model, ctx.model.definition());
     let standing = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
     let way = Vec::from_iter(standing.chain(undone.iter().copied()));
     let decided = way.iter().filter(|it| it.gave <= step.gave && it.done.is_some());
     let Some(last) = decided.max_by_key(|it| it.gave) else { return false };
-    if !last.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()))
+    let steps = model.building_on(name);
+    let counts = |at: &ElementIndex| steps.iter().any(|it| it.0 == *at);
+    let mut around = std::iter::successors(Some(step.element), |it| ctx.element(*it).parent);
+    let is_one_of_several = steps.iter().any(|it| it.0 != step.element)
+        || around.any(|it| ctx.element(it).extras().repeat.is_some());
+    let since = way.iter().filter(|it| (last.gave..=step.gave).contains(&it.gave));
+    if !is_one_of_several
+        || model.choosing_by(name).iter().all(counts)
+        || since.clone().any(|it| has_effect(ctx.element(it.element)))
+        || !last.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()))
         || !can_approve(definition, Point::Out(step.element), Some(last.element))
     {
         return false;
     }
-    let steps = model.building_on(name);
-    let own = steps.iter().filter(|it| it.0 == step.element);
-    let read = Vec::from_iter(own.flat_map(|it| model.read_by(it.1)));
-    let between = way.iter().filter(|it| (last.gave..step.gave).contains(&it.gave));
+    let own = steps.iter().filter(|it| it.0 == step.element).flat_map(|it| model.read_by(it.1));
+    let between = since.filter(|it| it.gave < step.gave);
     let by_lines = between.flat_map(|it| &it.decision).flat_map(|it| it.inputs.keys());
-    let mut all_read = by_lines.chain(read.iter().copied());
-    let mut around = std::iter::successors(Some(step.element), |it| ctx.element(*it).parent);
-    all_read.any(|it| [DECISION, DECISIONS].contains(&&**it))
-        || (!rules_of(ctx, last.element).guarded.is_empty()
-            && (read.iter().any(|it| &***it != name)
-                || around.any(|it| ctx.element(it).extras().repeat.is_some())
-                || steps.iter().any(|it| it.0 != step.element)))
+    by_lines.chain(own).any(|it| [DECISION, DECISIONS].contains(&&**it))
+        || !rules_of(ctx, last.element).guarded.is_empty()
 }
 
 /// A number or a list without what the undone writes have added. None for any other value.

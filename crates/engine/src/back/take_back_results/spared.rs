@@ -8,7 +8,9 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
 use super::{Earlier, given_back, has_written, is_call, makes};
-use crate::account::{Point, can_approve, choices, rests, still_to_come};
+use crate::account::{
+    Point, calls, can_approve, choices, has_effect, reach_until, rests, still_to_come,
+};
 use crate::back::rules_of;
 use crate::ctx::{Ctx, Move};
 use crate::data::computed;
@@ -23,6 +25,9 @@ const PROCESS: Holder = Holder::Region(Instance::ROOT_REGION);
 pub(super) fn records(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let (model, definition) = (ctx.model, ctx.model.definition());
     if (rules_of(ctx, node).guarded.is_empty() && !is_call(ctx, node)) || model.builds_on(name) {
+        return false;
+    }
+    if calls::records_work(model, name) && !is_set_before_work(ctx, node, name) {
         return false;
     }
     let computes = |at: &ElementIndex| computed::gives(ctx.element(*at));
@@ -50,6 +55,13 @@ pub(super) fn records(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     };
     let around = std::iter::successors(Some(node), |it| ctx.element(*it).parent);
     around.filter(is_skipped).chain(choices::all(ctx).filter(leads_past)).any(is_set_behind)
+}
+
+/// True if a node, or a step that comes behind it before any work goes out, sets a variable.
+fn is_set_before_work(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let is_work = |it: Point| it.element() != node && has_effect(ctx.element(it.element()));
+    let before = reach_until(ctx.model.definition(), [Point::In(node)], is_work);
+    before.iter().any(|it| makes(ctx, it.element(), name))
 }
 
 /// True if a node would be skipped because of its own earlier approval.

@@ -1,12 +1,14 @@
-//! What an instance remembers of the people of a node, beyond the end of one task: who was added, and that
-//! somebody was removed. It says nothing about who is owed; that depends on the way and on the values.
+//! What an instance remembers of the people of a node, beyond the end of one task: who was added, that somebody
+//! was removed, and that they have had a say. It says nothing about who is owed; that depends on the way and on the
+//! values.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
-use crate::event::{ClosedHow, Renumbering, TaskOrigin, VotePart};
+use crate::RETURN;
+use crate::event::{BackKind, ClosedHow, Renumbering, TaskOrigin, VotePart, WentBack};
 use crate::instance::{Added, Instance, ItemState, WorkItem};
 use crate::key::LocalId;
 
@@ -21,6 +23,8 @@ pub(super) struct People {
     removals: Vec<(Site, u64)>,
     /// Who has done work that was meant for the initiator, and where.
     stand_ins: BTreeSet<(ElementIndex, String)>,
+    /// The last visit of each node where people have had a say that does not stand, and when it was lost.
+    lost_says: BTreeMap<ElementIndex, (u32, u64)>,
 }
 
 /// An approver who was added to an earlier task of a node.
@@ -49,10 +53,44 @@ impl People {
         self.removals.retain_mut(|it| keeps(&mut it.0));
         let stand_ins = std::mem::take(&mut self.stand_ins).into_iter();
         self.stand_ins = stand_ins.filter_map(|(at, it)| Some((new.element(at)?, it))).collect();
+        let says = self.lost_says.iter();
+        self.lost_says = says.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
     }
 }
 
 impl Instance {
+    /// The number of the last visit of a node whose decision was undone or whose people have returned the request, and
+    /// the revision of that.
+    pub(crate) fn lost_say_at(&self, node: ElementIndex) -> Option<(u32, u64)> {
+        self.people()?.lost_says.get(&node).copied()
+    }
+
+    /// The flow is about to go back.
+    pub(super) fn enter_undone_says(&mut self, went: &WentBack) {
+        let returned =
+            went.from.filter(|_| went.kind == BackKind::Return && !went.operator.is_empty());
+        let standing = self.visits_that_stand().into_iter().map(|it| it.1);
+        let lost = standing.filter(|it| {
+            (!it.decided.is_empty() || !it.called.is_empty() || returned == Some(it.element))
+                && went
+                    .path
+                    .iter()
+                    .any(|undone| (undone.element, undone.visit) == (it.element, it.number))
+        });
+        let lost = Vec::from_iter(lost.map(|it| (it.element, (it.number, self.revision))));
+        self.account.seldom().people.lost_says.extend(lost);
+    }
+
+    /// An activity is about to be cancelled. Somebody may want to return, and wait for the others.
+    pub(super) fn enter_dropped_return(&mut self, id: LocalId) {
+        let returns = |it: &WorkItem| matches!(&it.state, ItemState::Decided { decision: Some(word), .. } if word == RETURN);
+        if self.task(id).is_some_and(|task| task.items.values().any(|it| returns(it))) {
+            let (open, at) = (&self.activities[&id], self.revision);
+            let (node, visit) = (open.element, open.visit);
+            self.account.seldom().people.lost_says.insert(node, (visit, at));
+        }
+    }
+
     /// The approvers who were added to earlier tasks of a node, each with the branch of that task.
     pub(crate) fn added_at(&self, site: Site) -> impl Iterator<Item = (LocalId, &AddedApprover)> {
         let added = self.people().into_iter().flat_map(|it| &it.added);
