@@ -341,24 +341,8 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     let Some(done) = done else { return chosen };
     chosen.extend(of_removals(ctx, branch, node, waived));
     chosen.extend(of_earlier_steps(ctx, branch, visit, waived));
-    // What people saw or sent may have been the task's own, and not have come to the process.
-    if waived == 0
-        && source.parent.is_none()
-        && source.extras().repeat.is_none()
-        && done.automatic.is_none()
-    {
-        let is_mapped = |name: &str| {
-            let mut mappings = source.extras().inputs.iter().chain(&source.extras().outputs);
-            mappings.any(|it| it.target.first().is_some_and(|it| it == name))
-        };
-        let is_lost = |(name, saw): &(&Arc<str>, &Value)| {
-            rules_of(ctx, node).guarded.iter().any(|it| it == &***name)
-                && !is_mapped(name)
-                && state.variable_in(Instance::ROOT_REGION, name).is_some_and(|now| now != *saw)
-        };
-        chosen.extend(
-            visit.guarded.iter().flat_map(|it| it.iter()).filter(is_lost).map(|it| it.0.clone()),
-        );
+    if waived == 0 && done.automatic.is_none() {
+        chosen.extend(of_own_copies(ctx, visit));
     }
     let is_silent = matches!(automatic, Some(Automatic::Repeated { .. } | Automatic::Deadline));
     let votes = approvals(ctx, visit, &visit.decided).into_iter().map(|it| it.revision);
@@ -368,6 +352,24 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         .chain(is_silent.then_some(done.revision))
         .flat_map(|vote| changed(state, branch, vote.min(shown_at).max(waived), vote));
     changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).chain(chosen).collect()
+}
+
+/// The guarded variables that people saw or sent as the task's own, and that have not come to the process.
+fn of_own_copies(ctx: &Ctx<'_>, visit: &Visit) -> Vec<Arc<str>> {
+    let (state, source) = (ctx.state(), ctx.element(visit.element));
+    if source.parent.is_some() || source.extras().repeat.is_some() {
+        return Vec::new();
+    }
+    let is_mapped = |name: &str| {
+        let mut mappings = source.extras().inputs.iter().chain(&source.extras().outputs);
+        mappings.any(|it| it.target.first().is_some_and(|it| it == name))
+    };
+    let is_lost = |(name, saw): &(&Arc<str>, &Value)| {
+        rules_of(ctx, visit.element).guarded.iter().any(|it| it == &***name)
+            && !is_mapped(name)
+            && state.variable_in(Instance::ROOT_REGION, name).is_some_and(|now| now != *saw)
+    };
+    visit.guarded.iter().flat_map(|it| it.iter()).filter(is_lost).map(|it| it.0.clone()).collect()
 }
 
 /// The variables that outdate a temporary step of an earlier round. One behind the node is asked again by itself
