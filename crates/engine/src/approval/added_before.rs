@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use bpmn::ElementIndex;
 
-use crate::account::{self, Point};
+use crate::account::{self, Point, rests};
 use crate::ctx::Ctx;
 use crate::event::{ItemUnit, TaskData, VotePart};
 use crate::instance::{AddedApprover, Task, WorkItem};
@@ -24,7 +24,13 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
             (is_within(branch, *then) || is_within(*then, branch))
                 && !has_passed_earlier_task(ctx, branch, node, it.until)
         };
-        !(it.is_waived && keeps_people) && (moved.is_some() || is_same_round())
+        // Programs of earlier releases expect only the named people after a move of an administrator.
+        let is_settled = |vote| {
+            moved.is_some_and(|it| it.kind.is_of_administrator())
+                && rests::of_vote(ctx, branch, node, vote).is_empty()
+        };
+        let is_done = (it.is_waived && keeps_people) || it.approved_at.is_some_and(is_settled);
+        !is_done && (moved.is_some() || is_same_round())
     };
     state.added_at((branch, node)).filter(stays).map(|it| it.1.clone()).collect()
 }

@@ -243,6 +243,18 @@ fn an_added_approver_stays_when_an_administrator_opens_the_task_again() {
 }
 
 #[test]
+fn an_administrator_asks_an_added_approver_who_has_approved_only_about_a_new_value() {
+    let process =
+        "start s -> a\nuser a who=ann +guarded=amount -> b\nuser b assignee=bob -> e\nend e";
+    let approved =
+        "start $amount=100; add a user=ann who=x; complete a user=ann; complete a user=x";
+    for (amount, wanted) in [(100, "= b"), (90_000, "= a")] {
+        let acts = format!("{approved}; reroute to=a $amount={amount} {ROOT}; complete a user=ann");
+        says(&after(process, &acts), wanted);
+    }
+}
+
+#[test]
 fn an_added_approver_stays_when_a_line_leads_back_to_the_task() {
     let process = asked_until_it_approves("assignee=ann");
     let refused = "start; add a user=ann who=x at=before; complete a user=x decision=reject";

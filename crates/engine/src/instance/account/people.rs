@@ -8,6 +8,7 @@ use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
 use crate::RETURN;
+use crate::approval::is_approval;
 use crate::event::{BackKind, ClosedHow, Renumbering, TaskOrigin, VotePart, WentBack};
 use crate::instance::{Added, Instance, ItemState, WorkItem};
 use crate::key::LocalId;
@@ -42,6 +43,8 @@ pub(crate) struct AddedApprover {
     pub(crate) is_before: bool,
     /// True if an administrator has removed them.
     pub(crate) is_waived: bool,
+    /// The revision of their approval, if they have given one.
+    pub(crate) approved_at: Option<u64>,
     /// When they were removed, or their task ended.
     pub(crate) until: u64,
 }
@@ -178,7 +181,14 @@ impl Instance {
         let (added, task) = (own.added.clone()?, self.task(id)?);
         let unit = task.unit_of(item).filter(|it| it.part != VotePart::Assist)?;
         let named = unit.items.iter().position(|it| task.items[it].added.is_none());
+        let approved_at = match &own.state {
+            ItemState::Decided { decision, revision, .. } if is_approval(decision.as_deref()) => {
+                Some(*revision)
+            }
+            _ => None,
+        };
         let approver = AddedApprover {
+            approved_at,
             person: own.person()?.to_owned(),
             substituted_from: own.substituted_from.clone(),
             added,
