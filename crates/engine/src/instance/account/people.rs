@@ -7,11 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
-use crate::RETURN;
-use crate::approval::is_approval;
 use crate::event::{BackKind, ClosedHow, Renumbering, TaskOrigin, VotePart, WentBack};
 use crate::instance::{Added, Instance, ItemState, WorkItem};
 use crate::key::LocalId;
+use crate::{RETURN, is_refusal};
 
 /// A branch at a node.
 type Site = (LocalId, ElementIndex);
@@ -182,7 +181,9 @@ impl Instance {
         let unit = task.unit_of(item).filter(|it| it.part != VotePart::Assist)?;
         let named = unit.items.iter().position(|it| task.items[it].added.is_none());
         let approved_at = match &own.state {
-            ItemState::Decided { decision, revision, .. } if is_approval(decision.as_deref()) => {
+            ItemState::Decided { decision, revision, .. }
+                if !decision.as_deref().is_some_and(is_refusal) =>
+            {
                 Some(*revision)
             }
             _ => None,
