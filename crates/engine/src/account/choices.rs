@@ -217,6 +217,10 @@ impl LeftOut {
         found
     }
 
+    pub(super) fn near(&self) -> &[ElementIndex] {
+        &self.near
+    }
+
     pub(super) fn refuses(&self) -> bool {
         self.refuses
     }

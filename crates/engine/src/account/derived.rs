@@ -385,7 +385,7 @@ impl<'w, 'a> Walk<'w, 'a> {
 }
 
 /// The revision at which the token came to a visit.
-fn entered_at(state: &Instance, mut spot: Spot) -> u64 {
+pub(super) fn entered_at(state: &Instance, mut spot: Spot) -> u64 {
     loop {
         let (branch, visit) = (state.branch(spot.branch), spot.visit(state));
         let before = spot.index.checked_sub(1).map(|it| &branch.path[it]);

@@ -1,7 +1,7 @@
 //! What a caller has made of a variable for its call: calculated fields, mappings, runs and the name of the
 //! process. The called instance has only the results, so it can't follow a change of that variable itself.
 
-use bpmn::{CallActivity, ElementKind, Expression, Repeat, Text};
+use bpmn::{ElementIndex, ElementKind, Expression, Repeat, Text};
 
 use super::rests::Changed;
 use super::{calls, choices};
@@ -10,6 +10,7 @@ use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::io_mapping;
 use crate::instance::{Activity, Instance};
+use crate::key::LocalId;
 
 /// True if the call would have been another for the new value, in a way that a guard depends on.
 pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
@@ -34,7 +35,8 @@ pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
         });
         let has_other_runs = matches!(&source.extras().repeat, Some(Repeat::MultiInstance(runs))
             if is_guarded && runs.collection.iter().chain(&runs.cardinality).any(|it| other(it).is_some()));
-        let [then, now] = [old, Variables::new()].map(|it| given(caller, open, call, it));
+        let [then, now] =
+            [old, Variables::new()].map(|it| given(caller, (open.branch, open.element), it));
         let counts = |name: &str| {
             (is_guarded || choices::is_guarded(ctx, name)) && calls::is_named_in(ctx, name)
         };
@@ -61,12 +63,17 @@ fn other_value(
 }
 
 /// All that a call can hand in, if some variables had these values. If mappings fail, their targets are missing.
-fn given(caller: &Ctx<'_>, open: &Activity, call: &CallActivity, values: Variables) -> Variables {
-    let mut all = caller.state().variables_seen(open.branch);
+pub(super) fn given(
+    caller: &Ctx<'_>,
+    (branch, element): (LocalId, ElementIndex),
+    values: Variables,
+) -> Variables {
+    let source = caller.element(element);
+    let ElementKind::CallActivity(call) = &source.kind else { return Variables::new() };
+    let mut all = caller.state().variables_seen(branch);
     all.extend(values);
-    let locals = &caller.element(open.element).extras().inputs;
-    for mappings in [locals, &call.own.inputs, &call.inputs] {
-        match io_mapping::evaluated_with(caller, open.branch, mappings, &all) {
+    for mappings in [&source.extras().inputs, &call.own.inputs, &call.inputs] {
+        match io_mapping::evaluated_with(caller, branch, mappings, &all) {
             Ok(made) => all.extend(made),
             Err(_) => all.retain(|name, _| {
                 mappings.iter().all(|it| it.target.first().is_none_or(|target| **name != **target))

@@ -1,7 +1,8 @@
 //! The last check, before an instance ends as approved and before anything goes out behind a decision.
 //!
 //! It moves nothing and mends nothing, so a fault in a move stops a request instead of paying it. It
-//! reads the account with the same functions as the moves, so it misses what they can't see.
+//! counts [`debts`] and results ([`recount`]) by itself. It reads refusals and changes with the same functions as
+//! the moves, so there it misses what they can't see.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +10,7 @@ use bpmn::ElementIndex;
 
 use super::{
     Entry, Point, called, calls, can_approve, debts, elsewhere, interrupted, locals, open_work,
-    pays, refusals, rests, tokens, waivers, way,
+    pays, recount, refusals, rests, tokens, waivers, way,
 };
 use crate::back::Spot;
 use crate::ctx::Ctx;
@@ -21,11 +22,13 @@ use crate::key::LocalId;
 
 /// All that the account lacks on the way to a branch, or anywhere.
 pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
+    let recounted = recount::unearned(ctx, to);
     if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
-        return Vec::new();
+        return recounted;
     }
     let mut found: Vec<Entry> =
         refusals::standing(ctx, to).into_iter().map(|it| it.entry).collect();
+    found.extend(recounted);
     found.extend(rests::outdated(ctx, to));
     let way = way::current(ctx.model.definition(), ctx.state(), to);
     for &spot in &way {

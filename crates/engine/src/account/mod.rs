@@ -26,9 +26,12 @@ pub(crate) mod refused_ends;
 pub(crate) mod elsewhere;
 pub(crate) mod open_work;
 mod debts;
+pub(crate) mod recount;
 pub(crate) mod last_check;
 pub(crate) mod waivers;
 pub(crate) mod rules;
+
+use std::sync::Arc;
 
 use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
@@ -86,12 +89,15 @@ pub(crate) struct Entry {
     pub(crate) id: u64,
     pub(crate) people: Vec<String>,
     pub(crate) names: Vec<String>,
+    /// For a debt that the [`recount`] has found: the variables that get other values before the choice is made again.
+    pub(crate) recounted: Vec<Arc<str>>,
 }
 
 impl Entry {
     fn new(kind: DebtKind, state: &Instance, spot: Spot, id: u64) -> Self {
         let element = spot.visit(state).element;
-        Self { kind, spot, element, id, people: Vec::new(), names: Vec::new() }
+        let (people, names, recounted) = Default::default();
+        Self { kind, spot, element, id, people, names, recounted }
     }
 
     /// What is missing, in words.
@@ -102,6 +108,11 @@ impl Entry {
         match self.kind {
             DebtKind::Refusal => format!("the refusal{of} at {node} stands"),
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
+            DebtKind::Value if !self.recounted.is_empty() => {
+                format!(
+                    "the request has passed {node} only because {names} was overwritten, or is left from an undone round"
+                )
+            }
             DebtKind::Value if self.id == calls::OF_CALLERS => {
                 format!(
                     "{names} is not what a calling process has approved, and only that can ask again: set it to that value, or reroute the caller"

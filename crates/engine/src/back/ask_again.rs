@@ -307,6 +307,7 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         .then(|| straight_back::plan(ctx, to, open.map(approval::put_aside)));
     let repeated = gone_out(ctx, to).filter(|_| plan.is_none());
     let vote = match entry.kind {
+        DebtKind::Value if !entry.recounted.is_empty() => None,
         DebtKind::Value => earlier_people::for_new_value(ctx, to, rules_of(ctx, element)),
         // The votes stay, and those who were left out are asked.
         DebtKind::Decision => to
@@ -322,7 +323,7 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         Some(_) => take_back_results::own_counts(ctx, to.visit(state)),
         None => take_back_results::of(ctx, visits.iter().map(|it| it.visit(state))),
     };
-    let told = entry.told(ctx);
+    let (told, recounted) = (entry.told(ctx), account::recount::values_for(ctx, entry, to));
     let is_outdated = entry.kind == DebtKind::Value;
     let reason =
         if is_outdated { format!("{OUTDATED}{}", entry.names.join(", ")) } else { told.clone() };
@@ -345,6 +346,7 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
     let stays = &BTreeSet::new();
     undo::Left { branch, kept: to.index, stays, operator: "", reason: Some(&reason) }.leave(ctx);
     results.give(ctx, &[]);
+    ctx.set_variables_around(Instance::ROOT_BRANCH, &recounted);
     undo::start_all(ctx);
     if is_task {
         ctx.emit(BranchReadmitted {

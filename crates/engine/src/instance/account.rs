@@ -201,6 +201,11 @@ impl Account {
         self.seldom.as_ref()?.came_back.get(&(visit.element, visit.number)).copied()
     }
 
+    /// When the flow last went back, or 0.
+    pub(crate) fn last_went_back(&self) -> u64 {
+        self.seldom.iter().flat_map(|it| it.came_back.values().copied()).max().unwrap_or(0)
+    }
+
     pub(crate) fn asked_again(&self) -> impl Iterator<Item = ElementIndex> {
         self.seldom.iter().flat_map(|it| it.asked_again.iter().copied())
     }

@@ -16,6 +16,7 @@ mod unknown_values;
 mod other_choosers;
 mod rounds_and_calls;
 mod flags_and_copies;
+mod recounts;
 mod rework_loops;
 mod straight_back;
 mod cashiers;

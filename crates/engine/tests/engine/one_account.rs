@@ -70,8 +70,8 @@ impl Family {
         let (to, command) = match content.clone() {
             Parcel::StartChild { call, definition, version, variables, .. } => {
                 let key = Key::instance_of(Partition(0), self.members.len() as u64 + 1);
-                let driver =
-                    Driver { instance: Instance::unborn(key), ..Driver::new(model(self.called)) };
+                let (instance, may_stop) = (Instance::unborn(key), self.members[0].may_stop);
+                let driver = Driver { instance, may_stop, ..Driver::new(model(self.called)) };
                 let start = StartInstance {
                     definition: DefinitionRef { key: definition, version },
                     parent: Some(Parent { instance: from, call, depth: 1 }),

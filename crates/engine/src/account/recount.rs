@@ -1,0 +1,355 @@
+//! The last check counts again what the process has computed, with only the steps that stand.
+//!
+//! A return leaves results behind, and a person can overwrite one. Nothing in a file says whether such a value
+//! records an approval, a payment or a round, so the recount does not ask. It walks the way in the order of time,
+//! keeps what each variable would be without them ([`steps`]), and makes each choice again ([`judge`]). Only a choice
+//! that has got the request past a guard or a refusal is a debt.
+
+mod history;
+mod steps;
+mod judge;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind};
+use expr::{Decimal, Value};
+
+use self::history::History;
+use super::{Entry, Point, called, calls, choices, derived, rests, way};
+use crate::back::{Spot, rules_of};
+use crate::command::Variables;
+use crate::ctx::Ctx;
+use crate::data::computed;
+use crate::instance::{Change, DECISION, Instance, OUTCOME_VARIABLES, Visit, is_digest};
+use crate::key::LocalId;
+use crate::model;
+
+type Names = BTreeSet<Arc<str>>;
+
+/// Why a variable would have another value.
+#[derive(Debug, Clone, Default)]
+struct Cause {
+    /// When an undone step first wrote what it is made of.
+    undone_at: Option<u64>,
+    /// True unless the step would have been done again, and nobody knows with which result.
+    is_certain: bool,
+    /// The variables of which an overwritten result was made.
+    sources: Names,
+    /// Those that have changed in another instance since the undone step.
+    changed: Names,
+    /// The variables that the difference has gone through.
+    through: Names,
+}
+
+impl Cause {
+    fn and(mut self, other: &Self) -> Self {
+        self.undone_at = self.undone_at.into_iter().chain(other.undone_at).min();
+        self.is_certain |= other.is_certain;
+        self.sources.extend(other.sources.iter().cloned());
+        self.changed.extend(other.changed.iter().cloned());
+        self.through.extend(other.through.iter().cloned());
+        self
+    }
+}
+
+/// What is known of the variables at one moment.
+#[derive(Debug, Clone, Default)]
+struct Count {
+    /// The values that differ from those of the instance.
+    other: BTreeMap<Arc<str>, (Value, Cause)>,
+    /// The results of steps, each with the variables that it is made of.
+    results: BTreeMap<Arc<str>, Names>,
+}
+
+impl Count {
+    fn cause<N: AsRef<str>>(&self, names: impl IntoIterator<Item = N>) -> Option<Cause> {
+        let mut found = names.into_iter().filter_map(|it| Some(&self.other.get(it.as_ref())?.1));
+        let first = found.next()?.clone();
+        Some(found.fold(first, Cause::and))
+    }
+
+    /// These values with the differing ones in their place.
+    fn over(&self, values: &Variables) -> Variables {
+        let mut all = values.clone();
+        all.extend(self.other.iter().map(|(name, it)| (name.clone(), it.0.clone())));
+        all
+    }
+
+    fn set(&mut self, name: &Arc<str>, value: Value, mut cause: Cause) {
+        cause.through.insert(name.clone());
+        self.other.insert(name.clone(), (value, cause));
+    }
+
+    /// The variables that a result of these is made of.
+    fn made_of<'n>(&self, read: impl IntoIterator<Item = &'n Arc<str>>) -> Names {
+        let with_sources = |it| self.results.get(it).into_iter().flatten().chain([it]).cloned();
+        read.into_iter().flat_map(with_sources).collect()
+    }
+}
+
+/// What happens at a revision, in this order.
+#[derive(Debug, Clone, Copy)]
+enum Moment<'a> {
+    Enters(Spot),
+    Computes(Spot),
+    Chooses(Spot),
+    Writes(&'a Change),
+}
+
+struct Recount<'c, 'a> {
+    ctx: &'c Ctx<'a>,
+    history: History<'c>,
+    standing: Vec<Spot>,
+    count: Count,
+    /// The step here that has last computed each result.
+    makers: BTreeMap<Arc<str>, Spot>,
+    /// Scripts that the other way of a choice passes by.
+    passed_by: Vec<Spot>,
+    /// The visits whose choices count.
+    judged: Vec<Spot>,
+    found: Vec<Entry>,
+}
+
+/// The choices on the way to a branch, or anywhere, that only such a value has let the request pass.
+pub(super) fn unearned(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let computes = || {
+        ctx.model.has_calls()
+            || definition.elements.iter().any(|it| model::results(it).next().is_some())
+    };
+    if state.parent().is_none() && !(state.account().has_changes() && computes()) {
+        return Vec::new();
+    }
+    let mut recount = Recount::new(ctx, from_callers(ctx));
+    recount.judged = way::current(definition, state, to);
+    recount.run(None);
+    recount.found
+}
+
+/// The values with which the flow begins again at a visit, so that the choice of a debt is made without them.
+pub(crate) fn values_for(ctx: &Ctx<'_>, debt: &Entry, to: Spot) -> Variables {
+    if debt.recounted.is_empty() {
+        return Variables::new();
+    }
+    let mut recount = Recount::new(ctx, from_callers(ctx));
+    recount.run(Some(to));
+    let mut values = recount.count.over(&recount.history.values_at(entered_at(ctx.state(), to)));
+    values.retain(|name, _| debt.recounted.contains(name));
+    values
+}
+
+/// What a called instance begins with.
+fn from_callers(ctx: &Ctx<'_>) -> Count {
+    let Some(parent) = ctx.state().parent() else { return Count::default() };
+    let found = called::inside(ctx, parent.instance, |caller| {
+        let branch = caller.state().activity(parent.call)?.branch;
+        let call = Spot { branch, index: caller.state().branch(branch).path.len().checked_sub(1)? };
+        let mut recount = Recount::new(caller, from_callers(caller));
+        recount.run(Some(call));
+        Some(recount.handed_in(call, ctx.state()))
+    });
+    found.flatten().unwrap_or_default()
+}
+
+impl<'c, 'a> Recount<'c, 'a> {
+    fn new(ctx: &'c Ctx<'a>, count: Count) -> Self {
+        let way = ctx.state().way().into_iter();
+        let standing = way.map(|(branch, index)| Spot { branch, index }).collect();
+        let (makers, passed_by, judged, found) = Default::default();
+        let history = History::of(ctx.state());
+        Self { ctx, history, standing, count, makers, passed_by, judged, found }
+    }
+
+    /// Walks the way to its end, or until the token comes to a visit.
+    fn run(&mut self, until: Option<Spot>) {
+        let (state, mut moments) = (self.ctx.state(), Vec::new());
+        let writes = state.account().changes_at(0).filter(|it| it.1.holder == history::PROCESS);
+        for &spot in &self.standing {
+            let visit = spot.visit(state);
+            moments.push((entered_at(state, spot), 0, Moment::Enters(spot)));
+            moments.push((visit.gave, 1, Moment::Computes(spot)));
+            moments.push((visit.gave.max(visit.left), 2, Moment::Chooses(spot)));
+        }
+        moments.extend(writes.map(|(at, it)| (at, 3, Moment::Writes(it))));
+        moments.sort_by_key(|it| (it.0, it.1));
+        let (undone, mut last) = (self.undone_makers(), None);
+        for (at, _, moment) in moments {
+            match moment {
+                Moment::Enters(spot) if Some(spot) == until => return,
+                Moment::Enters(spot) => {
+                    self.enter(spot);
+                    self.judge_entry(spot, at);
+                }
+                Moment::Computes(spot) => {
+                    self.compute(spot);
+                    last = Some(spot);
+                }
+                Moment::Chooses(spot) => self.judge_lines(spot, at),
+                Moment::Writes(change) => {
+                    let by = last.filter(|it| at < self.end_of(*it));
+                    for (name, before) in &change.before {
+                        let before = before.clone().unwrap_or(Value::Null);
+                        self.write(&Write { at, change, name, before, by }, &undone);
+                    }
+                }
+            }
+        }
+    }
+
+    /// The elements that have had a visit which does not stand.
+    fn undone_makers(&self) -> Vec<ElementIndex> {
+        let (state, mut standing) = (self.ctx.state(), BTreeMap::new());
+        if state.account().last_went_back() == 0 {
+            return Vec::new();
+        }
+        for spot in &self.standing {
+            *standing.entry(spot.visit(state).element).or_insert(0) += 1;
+        }
+        let is_undone = |it: &ElementIndex| state.visits(*it) > *standing.get(it).unwrap_or(&0);
+        choices::all(self.ctx).filter(is_undone).collect()
+    }
+
+    /// The revision before which a visit has set variables. One that takes no flow does so before any other.
+    fn end_of(&self, spot: Spot) -> u64 {
+        let (state, visit) = (self.ctx.state(), spot.visit(self.ctx.state()));
+        if visit.left > 0 || !is_over(state, spot) {
+            return visit.gave.max(visit.left);
+        }
+        let others = self.standing.iter().map(|it| it.visit(state).gave);
+        others.filter(|it| *it > visit.gave).min().unwrap_or(u64::MAX)
+    }
+
+    /// An administrator who moves the flow past steps goes on with their old results.
+    fn enter(&mut self, spot: Spot) {
+        let (state, definition) = (self.ctx.state(), self.ctx.model.definition());
+        let visit = spot.visit(state);
+        let before = spot.index.checked_sub(1).map(|index| Spot { index, ..spot }.visit(state));
+        let leads_here = |it: &Visit| {
+            Point::Out(it.element).next(definition).contains(&Point::In(visit.element))
+        };
+        if state.account().came_back_at(visit).is_some() && before.is_some_and(|it| !leads_here(it))
+        {
+            self.count.other.values_mut().for_each(|it| it.1.is_certain = false);
+        }
+    }
+
+    fn write(&mut self, write: &Write<'_>, undone: &[ElementIndex]) {
+        let (ctx, name) = (self.ctx, write.name);
+        let is_result = |spot: Spot| {
+            let source = ctx.element(spot.visit(ctx.state()).element);
+            matches!(source.kind, ElementKind::CallActivity(_))
+                || model::results(source).any(|it| it == &**name)
+        };
+        if &**name == DECISION
+            || OUTCOME_VARIABLES.contains(&&**name)
+            || write.by.is_some_and(is_result)
+        {
+            return;
+        }
+        let (known, now) =
+            (self.count.other.remove(name), self.history.value_at(name, write.at + 1));
+        let other = if is_left_behind(ctx, write, undone) {
+            let cause = Cause { undone_at: Some(write.at), is_certain: true, ..Cause::default() };
+            // A count begins with nothing in it.
+            let before = match (&write.before, &now) {
+                (Value::Null, Value::Number(_)) if ctx.model.builds_on(name) => {
+                    Value::Number(Decimal::ZERO)
+                }
+                (Value::Null, Value::List(_)) if ctx.model.builds_on(name) => {
+                    Value::List(Arc::default())
+                }
+                (before, _) => before.clone(),
+            };
+            known.or(Some((before, cause)))
+        } else if write.is_by_person() && !is_offered(ctx, name) {
+            self.overwritten(write, known)
+        } else {
+            self.count.results.remove(name);
+            None
+        };
+        if let Some((value, cause)) = other.filter(|it| it.0 != now && !is_digest(&it.0)) {
+            self.count.set(name, value, cause);
+        }
+    }
+
+    /// The result that a person has replaced, for the values that they have sent with it.
+    fn overwritten(
+        &self,
+        write: &Write<'_>,
+        known: Option<(Value, Cause)>,
+    ) -> Option<(Value, Cause)> {
+        let sources = self.count.results.get(write.name)?.clone();
+        let again = self.makers.get(write.name).and_then(|spot| {
+            let values = self.count.over(&self.history.values_at(write.at + 1));
+            let element = spot.visit(self.ctx.state()).element;
+            let anew = computed::anew(self.ctx, spot.branch, element, &values)?;
+            anew.gives.ok().filter(|_| !anew.read.contains(write.name))?.remove(write.name)
+        });
+        let (before, cause) = known.unwrap_or_else(|| (write.before.clone(), Cause::default()));
+        Some((again.unwrap_or(before), Cause { sources, ..cause }))
+    }
+
+    /// The variables that have changed since a revision.
+    fn changed_since(&self, revision: u64) -> impl Iterator<Item = Arc<str>> {
+        let changed = rests::changed(self.ctx.state(), Instance::ROOT_BRANCH, revision, 0);
+        changed.into_iter().map(|it| it.name)
+    }
+}
+
+/// One variable of a change.
+struct Write<'w> {
+    at: u64,
+    change: &'w Change,
+    name: &'w Arc<str>,
+    before: Value,
+    /// The standing visit that it came with.
+    by: Option<Spot>,
+}
+
+impl Write<'_> {
+    fn is_by_person(&self) -> bool {
+        self.change.writer.as_ref().is_some_and(|it| !it.person.is_empty())
+    }
+}
+
+/// True for a result of an undone step. What is guarded has been approved with the value that it has.
+fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> bool {
+    let has_made_it = |at: &ElementIndex| {
+        let is_its_way = match ctx.element(*at).kind {
+            ElementKind::UserTask(_) => write.is_by_person(),
+            ElementKind::CallActivity(_) => write.change.writer.is_some() && !write.is_by_person(),
+            _ => write.change.writer.is_none(),
+        };
+        is_its_way && calls::computes(ctx, ctx.model, *at, write.name)
+    };
+    write.by.is_none()
+        && write.at < ctx.state().account().last_went_back()
+        && undone.iter().any(has_made_it)
+        && !choices::is_guarded(ctx, write.name)
+}
+
+/// True if a form lets people enter a variable.
+fn is_offered(ctx: &Ctx<'_>, name: &str) -> bool {
+    let offers = |at| rules_of(ctx, at).fields.named.get(name).is_some_and(|it| it.may_write());
+    ctx.model.field(name).is_some() || choices::all(ctx).any(offers)
+}
+
+/// The revision at which the work of a visit began. A move back sets variables before that.
+fn entered_at(state: &Instance, spot: Spot) -> u64 {
+    let (visit, at) = (spot.visit(state), derived::entered_at(state, spot));
+    if state.account().came_back_at(visit) != Some(at) {
+        return at;
+    }
+    let opened = state.account().opening(visit.element).map(|it| it.at).filter(|it| *it > at);
+    let inside = state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1.gave);
+    inside.chain(opened).fold(visit.gave, u64::min)
+}
+
+fn is_over(state: &Instance, spot: Spot) -> bool {
+    let (branch, visit) = (state.branch(spot.branch), spot.visit(state));
+    spot.index + 1 < branch.path.len()
+        || branch.at.is_over()
+        || visit.left > 0
+        || visit.decision.is_some()
+}

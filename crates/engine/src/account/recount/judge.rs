@@ -1,0 +1,204 @@
+//! Makes choices again with the recounted values, and finds those that have got the request past somebody.
+
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind, FlowIndex, Text};
+
+use super::{Cause, Names, Recount, is_over};
+use crate::account::choices::{self, LeftOut};
+use crate::account::{Entry, Point, calls, can_approve, can_reach, has_effect};
+use crate::back::{Spot, rules_of};
+use crate::command::Variables;
+use crate::data::{computed, evaluate};
+use crate::element::{self, io_mapping};
+use crate::event::DebtKind;
+use crate::flow::route;
+use crate::instance::Visit;
+use crate::model;
+
+/// Where other lines lead, as far as scripts and exclusive gateways decide that.
+struct OtherWay {
+    ahead: Vec<Point>,
+    /// What those scripts compute.
+    results: Variables,
+}
+
+impl Recount<'_, '_> {
+    /// Judges the skip of a visit, its people, its runs and the process that it calls.
+    pub(super) fn judge_entry(&mut self, spot: Spot, at: u64) {
+        if self.count.other.is_empty() {
+            return;
+        }
+        let (ctx, visit) = (self.ctx, spot.visit(self.ctx.state()));
+        let (node, source) = (visit.element, ctx.element(visit.element));
+        let then = self.history.values_at(at);
+        let both = [self.count.over(&then), then].map(|mut values| {
+            let locals =
+                io_mapping::evaluated_with(ctx, spot.branch, &source.extras().inputs, &values);
+            values.extend(locals.unwrap_or_default());
+            values
+        });
+        let asked = ctx.model.asks_at(node).chain(element::skip_of(ctx, spot.branch, node));
+        let differing = asked.filter(|it| {
+            let [now, then] =
+                both.each_ref().map(|all| evaluate::value_with(ctx, spot.branch, it, all).ok());
+            now != then
+        });
+        let mut read: Names = differing.flat_map(|it| ctx.model.read_by(it)).cloned().collect();
+        if !read.is_empty() {
+            read.extend(ctx.model.read_by_mappings(&source.extras().inputs).cloned());
+        }
+        read.extend(ctx.model.collection_of(node).map(Arc::from));
+        let Some(mut cause) = self.count.cause(&read) else { return };
+        // The file may send a second round to other people.
+        let is_passed =
+            visit.decided.is_empty() && visit.called.is_empty() && visit.region.is_none();
+        if !is_passed || !is_over(ctx.state(), spot) {
+            cause = Cause { undone_at: None, changed: Names::new(), ..cause };
+        }
+        let calls_any = matches!(&source.kind,
+            ElementKind::CallActivity(call) if matches!(call.called, Text::Expression(_)));
+        if self.is_concerned(visit, node, &cause) || (calls_any && !cause.sources.is_empty()) {
+            self.add(spot, &read, cause);
+        }
+    }
+
+    pub(super) fn judge_lines(&mut self, spot: Spot, at: u64) {
+        let (ctx, visit) = (self.ctx, spot.visit(self.ctx.state()));
+        let Some(choice) = visit.decision.as_ref().filter(|_| !self.count.other.is_empty()) else {
+            return;
+        };
+        let read: Names = choices::read_at(ctx, visit.element).cloned().collect();
+        let Some(cause) = self.count.cause(&read) else { return };
+        let mut values = self.history.values_at(at);
+        values.extend(choice.inputs.clone());
+        let recounted = self.count.over(&values);
+        // Lines that fail without a value could have led anywhere.
+        let [as_it_was, other] =
+            [&values, &recounted].map(|it| choices::would_take(ctx, spot.branch, visit, Some(it)));
+        if other.is_empty() || !as_it_was.is_empty() || self.passed_by.contains(&spot) {
+            return;
+        }
+        let way = self.follow(spot, &other, recounted);
+        let left_out = LeftOut::between(ctx, visit, &self.targets(&choice.flows), &way.ahead);
+        if left_out.near().iter().any(|it| self.is_concerned(visit, *it, &cause))
+            || self.would_refuse(visit, &way.ahead, &cause)
+        {
+            self.add(spot, &read, cause.clone());
+        }
+        self.go_on(spot, way, left_out.near(), &cause);
+    }
+
+    fn targets(&self, flows: &[FlowIndex]) -> Vec<Point> {
+        flows.iter().map(|it| Point::In(self.ctx.model.definition().flow(*it).target)).collect()
+    }
+
+    /// True for an element that only the engine works on, and that passes one token on.
+    fn is_plain(&self, element: ElementIndex) -> bool {
+        let source = self.ctx.element(element);
+        matches!(source.kind, ElementKind::ExclusiveGateway)
+            || (computed::gives(source) && source.outgoing.len() == 1)
+    }
+
+    fn follow(&self, from: Spot, flows: &[FlowIndex], mut values: Variables) -> OtherWay {
+        let (ctx, path) = (self.ctx, &self.ctx.state().branch(from.branch).path);
+        let mut met = Vec::from_iter(path[from.index..].iter().map(|it| it.element));
+        let mut way = OtherWay { ahead: self.targets(flows), results: Variables::new() };
+        while let [Point::In(at)] = way.ahead[..]
+            && self.is_plain(at)
+            && !met.contains(&at)
+        {
+            met.push(at);
+            let anew = computed::anew(ctx, from.branch, at, &values);
+            let Ok(results) = anew.map_or(Ok(Variables::new()), |it| it.gives) else { break };
+            values.extend(results.clone());
+            way.results.extend(results);
+            let Ok(choice) = route::choose(ctx, from.branch, at, &values) else { break };
+            way.ahead =
+                self.targets(choice.as_ref().map_or(&ctx.element(at).outgoing, |it| &it.flows));
+        }
+        way
+    }
+
+    /// Goes on with the values of the other way. They are known if neither way has more than scripts.
+    fn go_on(&mut self, from: Spot, way: OtherWay, left_out: &[ElementIndex], cause: &Cause) {
+        let (ctx, state) = (self.ctx, self.ctx.state());
+        let later = &state.branch(from.branch).path[from.index + 1..];
+        let meets = later.iter().position(|it| way.ahead == [Point::In(it.element)]);
+        let own = meets
+            .map(|at| &later[..at])
+            .filter(|all| all.iter().all(|it| self.is_plain(it.element)));
+        for (index, visit) in (from.index + 1..).zip(own.unwrap_or_default()) {
+            self.passed_by.push(Spot { index, ..from });
+            for name in model::results(ctx.element(visit.element)).map(Arc::from) {
+                if !self.count.other.contains_key(&name) {
+                    self.count.set(&name, self.history.value_at(&name, visit.gave), cause.clone());
+                }
+            }
+        }
+        for (name, value) in way.results {
+            self.count.set(&name, value, cause.clone());
+        }
+        for (name, (_, cause)) in &mut self.count.other {
+            cause.is_certain &=
+                !left_out.iter().any(|it| calls::computes(ctx, ctx.model, *it, name));
+        }
+    }
+
+    /// True if a node guards what an overwritten result was made of, or what has changed since both an undone
+    /// result and the node's last opening. A waiver is for the values of its time.
+    fn is_concerned(&self, visit: &Visit, node: ElementIndex, cause: &Cause) -> bool {
+        let account = self.ctx.state().account();
+        let concerns = |name: &Arc<str>| choices::concerns(self.ctx, node, name, false);
+        if let Some(at) = account.waived_at(DebtKind::Value, visit.gave) {
+            return self.changed_since(at).any(|it| concerns(&it));
+        }
+        let opened = account.opening(node).map(|it| it.at).filter(|it| *it < visit.gave);
+        let since = cause.undone_at.map(|it| it.max(opened.unwrap_or(0)));
+        cause.sources.iter().chain(&cause.changed).any(concerns)
+            || since.is_some_and(|it| self.changed_since(it).any(|it| concerns(&it)))
+    }
+
+    /// True if only the result of an undone step has kept the request from a rejected end. Once somebody has refused
+    /// or a guarded value has changed, a line back counts too, and so does an end without the work that has followed.
+    fn would_refuse(&self, visit: &Visit, other: &[Point], cause: &Cause) -> bool {
+        let (ctx, state, definition) = (self.ctx, self.ctx.state(), self.ctx.model.definition());
+        let Some(since) = cause.undone_at.filter(|_| cause.is_certain) else { return false };
+        if state.account().waived_at(DebtKind::Value, visit.gave).is_some() {
+            return false;
+        }
+        let refuses = |wall| other.iter().all(|it| !can_approve(definition, *it, wall));
+        let is_counted = cause.through.iter().any(|it| ctx.model.builds_on(it));
+        let mut changed = self.changed_since(since).chain(cause.changed.iter().cloned());
+        if !state.account().has_refusal() && !changed.any(|it| choices::is_guarded(ctx, &it)) {
+            return refuses(None) && (is_counted || calls::has_guards(ctx));
+        }
+        let later =
+            self.standing.iter().map(|it| it.visit(state)).filter(|it| it.gave > visit.gave);
+        let is_guard =
+            |it: &Visit| !it.decided.is_empty() && !rules_of(ctx, it.element).guarded.is_empty();
+        let may_pay = |it: &Visit| {
+            let source = ctx.element(it.element);
+            has_effect(source) && source.extras().pays != Some(false)
+        };
+        let has_work = |at: &Point| has_effect(ctx.element(at.element()));
+        let is_idle = || {
+            !can_reach(definition, other.iter().copied(), Some(visit.element)).iter().any(has_work)
+        };
+        refuses(None)
+            || (!later.clone().any(is_guard)
+                && (refuses(Some(visit.element)) || (later.clone().any(may_pay) && is_idle())))
+    }
+
+    fn add(&mut self, spot: Spot, read: &Names, cause: Cause) {
+        let (state, visit) = (self.ctx.state(), spot.visit(self.ctx.state()));
+        if self.judged.contains(&spot) && !state.is_of_earlier_version(visit) {
+            let names = read.iter().filter(|it| self.count.other.contains_key(*it));
+            self.found.push(Entry {
+                names: names.map(ToString::to_string).collect(),
+                recounted: cause.through.into_iter().collect(),
+                ..Entry::new(DebtKind::Value, state, spot, visit.gave)
+            });
+        }
+    }
+}
