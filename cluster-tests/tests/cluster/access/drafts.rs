@@ -195,6 +195,33 @@ fn owners_and_editors_get_their_process_and_no_other() {
 }
 
 #[test]
+fn the_proof_of_an_editor_goes_on_until_their_part_ends() {
+    let site = Site::start(1, "");
+    let (root, ed) = (site.root(), site.caller("ed", ""));
+    let (name, content) = crate::approvals::proofs::endless("leave").file();
+    let file = json!({"name": name, "content": String::from_utf8(content).unwrap()});
+    root.good("Deploy", json!({"resources": [file]}));
+    let let_edit = |user: &str| {
+        root.good("SetProcessRights", leave(json!({"rights": {"editors": {"users": [user]}}})));
+    };
+    let_edit("ed");
+    let request = v1::ProveRequest {
+        definition_key: Some("leave".to_owned()),
+        wait_ms: 600_000,
+        detours: Some(3),
+        ..Default::default()
+    };
+    let (told, heard) = std::sync::mpsc::channel();
+    std::thread::scope(|scope| {
+        let proof =
+            scope.spawn(|| RUNTIME.block_on(ed.0.prove(request, move |_| _ = told.send(()))));
+        assert_eq!(heard.iter().take(12).count(), 12, "it outlasts many looks at the rights");
+        let_edit("eve");
+        assert_eq!(proof.join().unwrap().unwrap_err().code, "NOT_AUTHORIZED");
+    });
+}
+
+#[test]
 fn an_owner_shares_a_message_only_with_processes_that_they_could_change() {
     let with_message = |id: &str, name: &str, event: &str| {
         let content = format!(

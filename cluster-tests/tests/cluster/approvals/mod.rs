@@ -18,7 +18,7 @@ mod handlers;
 mod people_once_more;
 mod people_outside;
 mod people_rules;
-mod proofs;
+pub(crate) mod proofs;
 mod resolver;
 mod returning;
 mod shown;

@@ -31,9 +31,9 @@ fn order(condition: &str) -> Draft {
 }
 
 /// With three detours, its search outlasts every test.
-fn endless() -> Draft {
+pub(crate) fn endless(id: &str) -> Draft {
     let back = r#"<quorate:return outOfParallel="true" siblings="cancel"/>"#;
-    let mut draft = Draft::new("endless").parallel("fork").parallel("join").end("done");
+    let mut draft = Draft::new(id).parallel("fork").parallel("join").end("done");
     for branch in 0..12 {
         let steps = ["a", "b", "c"].map(|it| format!("{it}{branch}"));
         for step in &steps {
@@ -83,9 +83,13 @@ fn the_command_tells_three_answers_apart_and_its_case_fails_until_the_file_is_me
 
     let odd = "amount > 500 or modulo(amount * amount, 7) = 3";
     assert_says(said("prove", &order(odd), ""), 6, &[odd, "not finished"]);
-    assert_says(said("prove", &endless(), "--detours 3 --wait 200ms"), 6, &["time of 0.2 s"]);
+    assert_says(
+        said("prove", &endless("endless"), "--detours 3 --wait 200ms"),
+        6,
+        &["time of 0.2 s"],
+    );
     let bound = "--detours 3 --memory 1 --get gaps.*.kind";
-    assert_says(said("prove", &endless(), bound), 6, &["memory"]);
+    assert_says(said("prove", &endless("endless"), bound), 6, &["memory"]);
     assert_says(said("prove", &sound, "--detours 4"), 1, &["detours is 4; send at most 3"]);
 
     good(deploy(&moved));
@@ -103,7 +107,7 @@ impl Running {
     async fn start(cluster: &Cluster, wait_ms: u64) -> Self {
         let options = Options { call_timeout: Duration::from_secs(60), ..Options::default() };
         let client = cluster.client_with(&[1], options).await;
-        let (name, content) = endless().file();
+        let (name, content) = endless("endless").file();
         let resources = vec![v1::Resource { name, content }];
         let request =
             v1::ProveRequest { resources, detours: Some(3), wait_ms, ..Default::default() };
@@ -165,7 +169,7 @@ async fn searches_take_turns_end_with_their_callers_and_begin_anew_after_their_n
     until_searching(&cluster, 0).await;
 
     let mut command = program(&cluster, &cluster.rest(1), "prove");
-    command.arg(written(&cluster, endless().file())).args(["--detours", "3"]);
+    command.arg(written(&cluster, endless("endless").file())).args(["--detours", "3"]);
     let mut command = command.stdout(Stdio::null()).spawn().unwrap();
     until_searching(&cluster, 1).await;
     kill_process(Pid::from_child(&command), Signal::INT).unwrap();

@@ -233,8 +233,9 @@ impl Api {
         let Some(call) = self.call else { return std::future::pending().await };
         loop {
             tokio::time::sleep(LEASE).await;
-            match call.pass.clone().renewed().await {
-                Ok(pass) if pass.caller == call.pass.caller => {}
+            // A call may have rights that only a draft lends it.
+            match Call::begin(Some(call.pass.clone()), call.rule, None).await {
+                Ok(now) if now.pass.caller == call.pass.caller => {}
                 Ok(_) => {
                     return actors::request::Failure::Unavailable {
                         message: "the caller's rights have changed; ask again".into(),
