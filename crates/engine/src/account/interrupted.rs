@@ -141,7 +141,8 @@ fn has_approved(ctx: &Ctx<'_>, visit: &Visit) -> bool {
 pub(super) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<str>> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let (node, later) = (visit.element, &state.branch(spot.branch).path[spot.index + 1..]);
-    if event_behind(ctx, spot).and_then(|_| interrupted(ctx, spot)).is_none()
+    if visit.left > 0
+        || event_behind(ctx, spot).and_then(|_| interrupted(ctx, spot)).is_none()
         || later.iter().any(|it| it.element == node)
     {
         return Vec::new();

@@ -46,7 +46,9 @@ pub(crate) use remind::remind;
 pub(crate) use reopened_task::{anew, before, interrupted, of_people, put_aside};
 pub(crate) use runs::add_run;
 pub(crate) use signature::{check_signature, sign};
-pub(crate) use steps::{earlier_steps, insert_step, open_step, remove_step, step_of};
+pub(crate) use steps::{
+    earlier_steps, has_step_behind, insert_step, open_step, remove_step, step_of,
+};
 pub(crate) use vote::{turns, verdict};
 
 pub(crate) use crate::account::words::is_approval;

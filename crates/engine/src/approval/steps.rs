@@ -212,6 +212,12 @@ pub(crate) fn open_step(
     true
 }
 
+/// True if a temporary step is taken before a branch leaves its node.
+pub(crate) fn has_step_behind(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> bool {
+    next_step(ctx.state(), branch, node, false).is_some()
+        || !outdated_steps(ctx, branch, node, false).is_empty()
+}
+
 /// The steps that were taken at an earlier visit of a node, about other values.
 fn outdated_steps(
     ctx: &Ctx<'_>,

@@ -45,7 +45,7 @@ pub(crate) fn arm(ctx: &mut Ctx<'_>, host: LocalId, branch: LocalId, element: El
 }
 
 /// True if an event has started a branch at the present visit of a branch.
-fn has_begun(ctx: &Ctx<'_>, branch: LocalId, event: ElementIndex) -> bool {
+pub(crate) fn has_begun(ctx: &Ctx<'_>, branch: LocalId, event: ElementIndex) -> bool {
     let host = ctx.state().branch(branch).path.last().map(|visit| (visit.element, visit.number));
     let mut others =
         ctx.state().branches().values().filter(|it| host.is_some() && it.beside == host);
@@ -69,6 +69,13 @@ pub(crate) fn happen(
         ctx.push(Move::Enter { branch, element });
         return;
     }
+    let beside = open_beside(ctx, branch);
+    ctx.bring(beside, element, variables);
+    ctx.push(Move::Enter { branch: beside, element });
+}
+
+/// Opens a branch for an event that does not interrupt the present visit of a branch.
+pub(crate) fn open_beside(ctx: &mut Ctx<'_>, branch: LocalId) -> LocalId {
     let region = ctx.state().branch(branch).region;
     let beside = ctx.next_id();
     ctx.emit(BranchOpened { region, branch: beside });
@@ -76,6 +83,5 @@ pub(crate) fn happen(
         let (element, visit) = (watched.element, watched.number);
         ctx.emit(BeganBeside { branch: beside, element, visit });
     }
-    ctx.bring(beside, element, variables);
-    ctx.push(Move::Enter { branch: beside, element });
+    beside
 }

@@ -40,7 +40,7 @@ use crate::account::{self, Point, elsewhere, last_check, refusals, refused_ends}
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::event::{BranchReadmitted, IncidentCode, NodeEntered, Readmission};
-use crate::flow::{join, merge};
+use crate::flow::{join, last_look, merge};
 use crate::instance::Stage;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
@@ -226,6 +226,13 @@ pub(crate) fn finish(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         return repetition::run_done(ctx, branch, element, true);
     }
     compensation::remember(ctx, branch, element);
+    // Here the conditions still see the local variables. They are checked again before the lines are taken.
+    if !ctx.element(element).boundary.is_empty()
+        && !approval::has_step_behind(ctx, branch, element)
+        && last_look::leads_away(ctx, branch, element)
+    {
+        return ctx.clear_locals(branch);
+    }
     ctx.clear_locals(branch);
     // If the flow has gone back by itself, it goes on only after the temporary steps of the node.
     if ctx.state().account().went_back_by_itself()

@@ -56,7 +56,7 @@ pub struct RouteDecided {
     pub element: ElementIndex,
     /// Variables that the conditions read.
     pub inputs: Variables,
-    /// Flows chosen, in document order.
+    /// Flows chosen, in document order. None if a finished activity is left by a boundary event.
     pub flows: Vec<FlowIndex>,
 }
 

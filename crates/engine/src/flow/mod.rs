@@ -9,6 +9,7 @@ pub(crate) mod check_joins;
 pub(crate) mod reach;
 pub(crate) mod region;
 pub(crate) mod condition;
+pub(crate) mod last_look;
 pub(crate) mod catch;
 pub(crate) mod throw;
 pub(crate) mod signal;

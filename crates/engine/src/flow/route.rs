@@ -11,7 +11,7 @@ use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::element::{beans, continuation, end_event};
 use crate::event::{BranchEnded, IncidentCode, RegionOpened, RouteDecided};
-use crate::flow::{join, region};
+use crate::flow::{join, last_look, region};
 use crate::instance::{Region, Stage};
 use crate::key::LocalId;
 use crate::{NodeSide, approval};
@@ -30,6 +30,7 @@ type CantChoose = (IncidentCode, String);
 /// Leaves an element by the flows that it chooses, or by all of them if it has nothing to choose.
 pub(crate) fn leave(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
     let stays = approval::open_step(ctx, branch, element, false)
+        || last_look::leads_away(ctx, branch, element)
         || (ctx.state().account().went_back_by_itself()
             && back::resume_straight_back(ctx, branch, element))
         || continuation::holds_up(ctx, branch, element, NodeSide::After);

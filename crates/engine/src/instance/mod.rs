@@ -294,7 +294,7 @@ pub struct Visit {
     pub called: Vec<Key>,
     /// Revision from which on variables may be what it gave: it was entered, or what it waited for was over.
     pub gave: u64,
-    /// Revision at which the token left it by a flow; 0 before.
+    /// Revision at which the token left it by a flow, or by an event once its work was done; 0 before.
     pub left: u64,
 }
 

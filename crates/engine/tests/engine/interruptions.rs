@@ -257,3 +257,92 @@ fn a_timer_passes_nobody_who_is_asked_again_further_inside() {
     let acts = format!("complete n user=cfo; complete b $amount=90000; {HOUR}");
     says(&state_after(&timed(inner, "pay"), &acts), "n lacks the approval");
 }
+
+const BOB: &str = "user b assignee=bob -> pay";
+
+/// The activity `b`, with a condition that leads to the CFO.
+fn watched(activity: &str, condition: &str) -> String {
+    format!(
+        "start s -> b\n{activity}\nboundary t on=b condition=={condition} -> a\n{CFO} -> pay\n{PAY}"
+    )
+}
+
+#[test]
+fn a_condition_that_leads_to_a_guard_sees_the_results_of_its_activity() {
+    let repeated = "<userTask id='b' quorate:assignee='bob'><multiInstanceLoopCharacteristics>\
+        <loopCardinality>1</loopCardinality></multiInstanceLoopCharacteristics></userTask>\nflow b -> pay";
+    let mapped = "<serviceTask id='b' quorate:jobType='b'><extensionElements><zeebe:ioMapping>\
+        <zeebe:output source='= 1' target='checked'/></zeebe:ioMapping></extensionElements></serviceTask>\nflow b -> pay";
+    for (activity, act) in [
+        (BOB, "complete b user=bob"),
+        ("user b who=bob +guarded=amount -> pay", "complete b user=bob"),
+        (repeated, "complete b user=bob"),
+        ("job b -> pay", "complete-job b"),
+        (mapped, "complete-job b"),
+        ("receive b message=quote -> pay", "message b name=quote"),
+    ] {
+        for name in ["amount", "risk"] {
+            let process = watched(activity, &format!("{name}>1000"));
+            assert_eq!(state_after(&process, &format!("{act} ${name}=200")), "pay", "{process}");
+            let high = format!("{act} ${name}=5000");
+            assert_eq!(state_after(&process, &high), "a", "{process}");
+            let approved = format!("{high}; complete a user=cfo");
+            assert_eq!(state_after(&process, &approved), "pay", "{process}");
+        }
+    }
+}
+
+#[test]
+fn a_condition_sees_what_a_script_or_a_called_process_has_made() {
+    let script = "user b assignee=bob -> k\n<scriptTask id='k'><extensionElements>\
+        <zeebe:script expression='= price * 2' resultVariable='amount'/></extensionElements></scriptTask>\nflow k -> pay";
+    let process = watched(script, "amount>1000").replace("on=b", "on=k");
+    assert_eq!(state_after(&process, "complete b user=bob $price=400"), "pay");
+    assert_eq!(state_after(&process, "complete b user=bob $price=9000"), "a");
+    let own_end = process.replace("=amount -> pay", "=amount -> z\njob z -> e");
+    assert_eq!(state_after(&own_end, "complete b user=bob $price=9000; complete a user=cfo"), "z");
+
+    let caller = watched("CALL\nflow c -> pay", "risk>1000").replace("on=b", "on=c");
+    let mut family =
+        started(&caller.replace("s -> b", "s -> c"), "start s -> q\njob q -> e\nend e");
+    family.child("complete-job q $risk=5000");
+    assert_eq!(family.state(), "a");
+}
+
+#[test]
+fn a_condition_that_does_not_interrupt_happens_once_beside_the_lines() {
+    let process = watched("job b -> n\nuser n assignee=nia -> pay", "amount>1000 keep")
+        .replace("=amount -> pay", "=amount -> z\nend z outcome=z");
+    for acts in ["complete-job b $amount=5000", "set $amount=5000; complete-job b"] {
+        let done = format!("{acts}; complete a user=cfo; complete n user=nia");
+        assert_eq!(state_after(&process, &done), "pay", "{acts}");
+    }
+}
+
+#[test]
+fn a_condition_that_leads_to_no_guard_ends_with_its_activity() {
+    let process = watched(BOB, "amount>1000").replace("+guarded=amount", "");
+    assert_eq!(state_after(&process, "complete b user=bob $amount=5000"), "pay");
+}
+
+#[test]
+fn a_condition_takes_no_refusal_off_its_line() {
+    let lines = "user b who=bob +onReject=line -> x
+        xor x -> no [= decision = \"reject\"], pay default\nend no outcome=no rejected";
+    let acts = "complete b user=bob decision=reject $risk=5000";
+    assert_eq!(state_after(&watched(lines, "risk>1000"), acts), "rejected no");
+}
+
+#[test]
+fn a_condition_waits_for_a_temporary_step_and_for_no_way_straight_back() {
+    let step = "start s -> d\nuser d assignee=ines -> b";
+    let process = watched(BOB, "risk>1000").replace("start s -> b", step);
+    let acts = "insert after=b who=cy user=root groups=admin reason=r; \
+        complete d user=ines; complete b user=bob $risk=5000";
+    assert_eq!(state_after(&process, acts), "b");
+    assert_eq!(state_after(&process, &format!("{acts}; complete b user=cy")), "a");
+
+    let back = "user b assignee=bob -> n\nuser n assignee=nia back.resubmit=straight_back -> pay";
+    let acts = "complete b user=bob; return n user=nia to=b; complete b user=bob $risk=5000";
+    assert_eq!(state_after(&watched(back, "risk>1000"), acts), "a");
+}

@@ -81,8 +81,8 @@ impl Walk<'_, '_> {
         made
     }
 
-    /// A condition at the boundary of an activity is not checked against the values that this is completed with.
-    /// If it holds for them, its event was left out.
+    /// If a condition at the boundary of an activity holds for the values that this was completed with, and
+    /// [`crate::flow::last_look`] has not let its event happen, that was left out.
     fn judge_missed_conditions(&mut self, step: Step<'_>) {
         let (ctx, branch, element) = (self.ctx, step.spot.branch, step.visit.element);
         if computed::is_run(ctx.state(), branch, element) {

@@ -23,6 +23,9 @@ impl Instance {
                 }
             }
             TokenEvent::Entered(entered) => self.enter(entered),
+            TokenEvent::Decided(route) if route.flows.is_empty() => {
+                self.visit_mut(route.branch).left = self.revision;
+            }
             TokenEvent::Decided(route) => {
                 let (inputs, flows) = (route.inputs.clone(), route.flows.clone());
                 self.visit_mut(route.branch).decision = Some(Decision { inputs, flows });
