@@ -338,9 +338,11 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         };
         chosen.extend(of_choice(ctx, branch, node, since.max(waived), was_skipped));
     }
+    if done.is_some() || visit.region.is_some() {
+        chosen.extend(of_earlier_steps(ctx, branch, visit, waived));
+    }
     let Some(done) = done else { return chosen };
     chosen.extend(of_removals(ctx, branch, node, waived));
-    chosen.extend(of_earlier_steps(ctx, branch, visit, waived));
     if waived == 0 && done.automatic.is_none() {
         chosen.extend(of_own_copies(ctx, visit));
     }

@@ -1,7 +1,8 @@
 //! Brings the approvers who were added to a task into the next task of the same node.
 //!
 //! They belong to the node until the lines lead to it again from an earlier task, or through a new fork or
-//! sub-process. So it does not matter what opens the task again, nor who else is in it then.
+//! sub-process. So it does not matter what opens the task again, nor who else is in it then. What the engine
+//! does again by itself is no new round.
 
 use std::sync::Arc;
 
@@ -26,13 +27,20 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
         };
         // Programs of earlier releases expect only the named people after a move of an administrator.
         let is_settled = |vote| {
-            moved.is_some_and(|it| it.kind.is_of_administrator())
+            (it.is_waived || moved.is_some_and(|it| it.kind.is_of_administrator()))
                 && rests::of_vote(ctx, branch, node, vote).is_empty()
         };
         let is_done = (it.is_waived && keeps_people) || it.approved_at.is_some_and(is_settled);
-        !is_done && (moved.is_some() || is_same_round())
+        !is_done && (moved.is_some() || is_done_again(ctx, node) || is_same_round())
     };
     state.added_at((branch, node)).filter(stays).map(|it| it.1.clone()).collect()
+}
+
+/// True if the engine has undone a node by itself, or a repeated activity around it, and has not passed that since.
+fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let around = std::iter::successors(Some(node), |it| ctx.element(*it).parent);
+    let mut whole = around.filter(|it| *it == node || ctx.element(*it).extras().repeat.is_some());
+    whole.any(|it| ctx.state().account().asked_again().any(|again| again == it))
 }
 
 /// True if a branch has passed a task or call since a revision that the flow can come to before a node.

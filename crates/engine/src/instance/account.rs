@@ -382,7 +382,7 @@ impl Instance {
                 let readmission = self.branch(it.branch).readmission.as_ref();
                 let chooses = readmission.is_none_or(|it| it.vote.is_none());
                 self.enter_opening(it.element, chooses);
-                self.enter_seating((it.branch, it.element), chooses);
+                self.enter_seating(it, chooses);
                 if let (TaskOrigin::Back(_), [only]) = (&it.origin, it.items.as_slice())
                     && self.initiator.is_some()
                     && self.initiator.as_ref()

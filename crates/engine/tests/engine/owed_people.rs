@@ -383,3 +383,98 @@ fn a_draft_that_somebody_writes_for_the_initiator_is_not_their_approval() {
         is_paid_after(process, &format!("{acts}; complete m user=mia"), &["bob"]);
     }
 }
+
+const ANN: &str = "user a who=ann +guarded=amount";
+const RAISED: &str = "complete b user=bob $amount=90000";
+
+fn in_sequence(runs: u32) -> String {
+    format!(
+        "<multiInstanceLoopCharacteristics isSequential='true'><loopCardinality>{runs}</loopCardinality>\
+         </multiInstanceLoopCharacteristics>"
+    )
+}
+
+fn repeated_task(runs: u32) -> String {
+    format!(
+        "<userTask id='a' quorate:assignee='ann'><extensionElements><quorate:approval guarded='amount'/>\
+         </extensionElements>{}</userTask>",
+        in_sequence(runs)
+    )
+}
+
+#[test]
+fn an_added_approver_is_asked_when_the_engine_does_a_fork_or_a_sub_process_again() {
+    let fork = format!("start s -> k\nand k -> a, j\n{ANN} -> j\nand j -> {BUY}");
+    let sub = format!(
+        "start s -> p\nsub p -> g {{\nstart ps -> a\n{ANN} -> pe\nend pe\n}}\nxor g -> {BUY}"
+    );
+    let acts = format!(
+        "start $amount=100; add a user=ann who=x at=after; complete a user=ann; complete a user=x; {RAISED}"
+    );
+    for process in [fork, sub] {
+        let again = format!("{acts}; complete a user=ann");
+        says(&after(&process, &again), "= a");
+        says(&after(&process, &format!("{again}; complete a user=x")), "= b");
+    }
+}
+
+#[test]
+fn an_added_approver_is_asked_in_the_same_run_when_the_engine_does_the_runs_again() {
+    let task = format!("start s -> a\n{}\nflow a -> {BUY}", repeated_task(2));
+    let sub = format!(
+        "start s -> p\n<subProcess id='p'>{}\nstart ps -> a\n{ANN} -> pe\nend pe\n</subProcess>\nflow p -> {BUY}",
+        in_sequence(2)
+    );
+    let (ann, x) = ("complete a user=ann", "complete a user=x");
+    let acts = format!("start $amount=100; {ann}; add a user=ann who=x at=after; {ann}; {x}");
+    for process in [task, sub] {
+        let again = format!("{acts}; {RAISED}; {ann}; {ann}");
+        says(&after(&process, &again), "= a");
+        says(&after(&process, &format!("{again}; {x}")), "= b");
+    }
+}
+
+#[test]
+fn an_added_approver_whom_a_move_has_left_out_is_asked_about_a_later_change() {
+    let process = format!("start s -> a\n{ANN} -> {BUY}");
+    let moved = format!(
+        "start $amount=100; add a user=ann who=x at=after; complete a user=ann; complete a user=x; \
+         reroute to=a {ROOT}"
+    );
+    let passed = format!("{moved}; complete a user=ann");
+    says(&after(&process, &format!("{passed}; complete b user=bob")), "= pay");
+    for again in ["return b user=bob to=a".to_owned(), format!("reroute to=a {ROOT}")] {
+        let again = format!("{passed}; {again}; complete a user=ann");
+        says(&after(&process, &again), "= b");
+        is_paid_after(&process, &format!("{again}; {RAISED}"), &["ann", "x"]);
+    }
+    is_paid_after(&process, &format!("{passed}; {RAISED}"), &["ann", "x"]);
+    let while_open = format!("{moved}; set $amount=90000; complete a user=ann");
+    says(&after(&process, &while_open), "= a");
+    says(&after(&process, &format!("{while_open}; complete a user=x")), "= b");
+}
+
+#[test]
+fn a_temporary_step_at_a_repeated_task_is_asked_about_a_new_value_in_a_later_round() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> a\n{}\nflow a -> b\nuser b assignee=bob -> x
+        xor x -> d [= decision = \"reject\"], pay default\njob pay -> e\nend e",
+        repeated_task(2)
+    );
+    let acts = format!(
+        "start by=ines $amount=100; insert before=a who=cy {ROOT}; complete d user=ines; complete a user=cy; \
+         complete a user=ann; complete a user=ann; complete b user=bob decision=reject; complete d user=ines"
+    );
+    says(&after(&process, &format!("{acts}; complete a user=ann; complete a user=ann")), "= b");
+    let raised = format!("{acts}; complete a user=ann $amount=900");
+    says(&after(&process, &format!("{raised}; complete a user=ann")), "! NOT_AUTHORIZED");
+    says(&after(&process, &format!("{raised}; complete a user=cy")), "= a");
+
+    // Without a run, the step is the only one to ask.
+    let process = process.replace(">2<", ">=runs<");
+    let acts = acts.replace("$amount=100", "$amount=100 $runs=2");
+    let acts = acts.replace("decision=reject", "decision=reject $runs=0");
+    let raised = format!("{acts}; {RAISED}");
+    says(&after(&process, &raised), "= a");
+    assert!(!after(&process, &format!("{raised}; complete a user=cy")).starts_with('!'));
+}

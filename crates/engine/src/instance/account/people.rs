@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
-use crate::event::{BackKind, ClosedHow, Renumbering, TaskOrigin, VotePart, WentBack};
-use crate::instance::{Added, Instance, ItemState, WorkItem};
+use crate::event::{BackKind, ClosedHow, Renumbering, TaskOpened, TaskOrigin, VotePart, WentBack};
+use crate::instance::{ActivityState, Added, Instance, ItemState, WorkItem};
 use crate::key::LocalId;
 use crate::{RETURN, is_refusal};
 
@@ -40,7 +40,7 @@ pub(crate) struct AddedApprover {
     pub(crate) with: Option<String>,
     /// True if they came before that person.
     pub(crate) is_before: bool,
-    /// True if an administrator has removed them.
+    /// True if an administrator has removed them, or has opened their task again without them.
     pub(crate) is_waived: bool,
     /// The revision of their approval, if they have given one.
     pub(crate) approved_at: Option<u64>,
@@ -116,19 +116,59 @@ impl Instance {
 
     /// Each run of a repeated activity has people of its own.
     fn is_same_task(&self, earlier: Site, now: Site) -> bool {
-        earlier.1 == now.1 && !self.is_of_another_run(earlier.0, now.0)
+        earlier.1 == now.1
+            && !self.is_of_another_run(earlier.0, now.0)
+            && self.branches_around(now.0).all(|it| !self.replaces_another_run(it, earlier.0))
+    }
+
+    /// True for a run of an open repeated activity, if a branch was in another run of an earlier visit of that.
+    /// The last run stands for those that there are no more.
+    fn replaces_another_run(&self, run: LocalId, earlier: LocalId) -> bool {
+        let region_of = |branch: LocalId| self.region(self.branch(branch).region);
+        let place = |run: LocalId| region_of(run).branches.binary_search(&run).unwrap_or(0);
+        let open = region_of(run).activity.and_then(|it| self.activity(it));
+        let Some(ActivityState::Loop(runs)) = open.map(|it| &it.state) else { return false };
+        let last = runs.plan.total.map_or(0, |total| total.saturating_sub(1) as usize);
+        let is_run = |it: &LocalId| {
+            region_of(*it).activity.is_some() && region_of(*it).element == region_of(run).element
+        };
+        self.branches_around(earlier).filter(is_run).last().is_some_and(|then| {
+            self.branch(then).region != self.branch(run).region
+                && place(then).min(last) != place(run)
+        })
     }
 
     /// A task opens, and has the added approvers who are still owed. Removals last until the rules choose again.
-    pub(super) fn enter_seating(&mut self, site: Site, chooses: bool) {
-        if self.added_at(site).next().is_some() {
-            let mut added = std::mem::take(&mut self.account.seldom().people.added);
-            added.retain(|(at, it)| !self.is_same_task(*at, site) || (it.is_waived && !chooses));
-            self.account.seldom().people.added = added;
-        }
+    /// Somebody who has approved, and whom the move of an administrator leaves out, counts as removed.
+    pub(super) fn enter_seating(&mut self, task: &TaskOpened, chooses: bool) {
+        let site = (task.branch, task.element);
         if chooses {
             self.enter_choice(site);
         }
+        if self.added_at(site).next().is_none() {
+            return;
+        }
+        let is_left_out = |it: &AddedApprover| {
+            let seats = task.items.iter().map(|it| &it.item);
+            let mut seated = seats.flat_map(|it| [it.person(), it.substituted_from.as_deref()]);
+            matches!(task.origin, TaskOrigin::Back(kind) if it.is_waived || kind.is_of_administrator())
+                && it.approved_at.is_some()
+                && !seated.any(|person| person == Some(&it.person))
+        };
+        let (mut added, mut removes) =
+            (std::mem::take(&mut self.account.seldom().people.added), false);
+        added.retain_mut(|(at, it)| {
+            if !self.is_same_task(*at, site) || (it.is_waived && !chooses) {
+                return true;
+            }
+            it.is_waived = is_left_out(it);
+            removes |= it.is_waived;
+            it.is_waived
+        });
+        let removal = removes.then_some((site, self.revision));
+        let people = &mut self.account.seldom().people;
+        people.added = added;
+        people.removals.extend(removal);
     }
 
     /// The rules of a node have looked for people again.
