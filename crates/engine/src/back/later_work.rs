@@ -56,11 +56,12 @@ fn since(ctx: &Ctx<'_>, spot: Spot, reading_counts: bool) -> Option<String> {
     passed.or_else(joined).or_else(happened).or_else(|| worked_beside(ctx, spot, reading_counts))
 }
 
-/// A move among later visits to a node that the flow would not come to again.
+/// A move among later visits to a node that the flow may not come to again.
 fn moved_away(ctx: &Ctx<'_>, spot: Spot, later: &[Spot]) -> Option<String> {
-    let targets = later.iter().filter_map(|it| moved::target_at(ctx.model, ctx.state(), *it));
-    let node =
-        moved::led_past(ctx.model, spot.visit(ctx.state()).element, &Vec::from_iter(targets))?;
+    let (model, state, from) = (ctx.model, ctx.state(), spot.visit(ctx.state()).element);
+    let targets = later.iter().filter_map(|it| moved::target_at(model, state, *it));
+    let node = moved::led_past(model, from, &Vec::from_iter(targets))
+        .or_else(|| later.iter().find_map(|it| moved::left_out_from(model, state, from, *it)))?;
     Some(format!("the flow was moved to {} since", ctx.element(node).id))
 }
 

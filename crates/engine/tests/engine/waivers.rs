@@ -67,3 +67,22 @@ fn of_two_tokens_at_a_node_the_later_decision_counts() {
     );
     says(&after(&process, &acts), "the refusal of cfo at a");
 }
+
+#[test]
+fn no_retract_drops_a_task_that_only_a_move_has_led_to() {
+    let process = format!(
+        "start s -> m\nuser m assignee=mia -> x\nxor x -> a [= amount > 1000], b default
+        {CFO} -> b\nuser b assignee=bob -> pay\n{PAY}"
+    );
+    let retracted = |amount: u32, acts: &str| {
+        let acts =
+            format!("start $amount={amount}; complete m user=mia; {acts}; retract m user=mia");
+        after(&process, &acts)
+    };
+    let moved = format!("reroute to=a {ADMIN}");
+    says(&retracted(100, &moved), "! RETRACT_NOT_POSSIBLE");
+    says(&retracted(100, &moved), "the flow was moved to a since");
+    says(&retracted(9000, &format!("complete a user=cfo; {moved}")), "= m");
+    says(&retracted(9000, "complete a user=cfo; return b user=bob to=a"), "= m");
+    says(&retracted(9000, &format!("reroute to=b {ADMIN}")), "= m");
+}
