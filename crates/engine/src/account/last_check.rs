@@ -37,6 +37,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         found.extend(called::kept_there(ctx, spot));
     }
     found.extend(waivers::changed_by_steps(ctx));
+    found.extend(waivers::dropped_detour(ctx));
     found.extend(failed_checks(ctx));
     found
 }

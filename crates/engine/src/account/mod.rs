@@ -133,6 +133,11 @@ impl Entry {
             }
             DebtKind::Value => format!("{names} has changed since {node} was decided"),
             DebtKind::Branch => format!("a branch of {node} was not finished"),
+            DebtKind::Decision if waivers::is_of_detour(ctx, self) => {
+                format!(
+                    "an administrator sent the request to {node}, and a return has undone that: reroute to that node"
+                )
+            }
             DebtKind::Decision => format!("{node} lacks the approval{of}"),
             DebtKind::Step => format!("the temporary step{of} at {node} was not taken"),
             DebtKind::Check => format!("the check of {names} fails"),

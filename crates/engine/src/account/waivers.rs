@@ -76,6 +76,25 @@ pub(crate) fn is_outgrown(ctx: &Ctx<'_>, debt: &Entry) -> bool {
     ctx.state().account().passed_over().any(|it| it == (debt.element, debt.id))
 }
 
+/// The debt for a guard to which an administrator has moved the flow against the lines, if a return has undone that
+/// and the lines have left it out again.
+pub(super) fn dropped_detour(ctx: &Ctx<'_>) -> Option<Entry> {
+    let (state, start) = (ctx.state(), Spot { branch: Instance::ROOT_BRANCH, index: 0 });
+    let detour = state.detour().filter(|it| !back::rules_of(ctx, it.to).guarded.is_empty())?;
+    let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
+    let is_dropped = state.account().waived_at(DebtKind::Decision, detour.at).is_none()
+        && state.visits_that_stand().iter().all(|it| it.1.element != detour.to)
+        && is_behind(ctx, &[Point::In(detour.from)], detour.to)
+        && is_behind(ctx, &places, detour.to);
+    let entry = || Entry::new(DebtKind::Decision, state, start, detour.at);
+    is_dropped.then(|| Entry { element: detour.to, ..entry() })
+}
+
+/// True for that debt. Its node has no visit either.
+pub(crate) fn is_of_detour(ctx: &Ctx<'_>, debt: &Entry) -> bool {
+    debt.kind == DebtKind::Decision && ctx.state().detour().is_some_and(|it| it.at == debt.id)
+}
+
 /// True if an output mapping of a task or a call makes a variable of another.
 fn maps_to(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
     let source = ctx.element(element);

@@ -221,6 +221,7 @@ pub(crate) fn for_debt(ctx: &mut Ctx<'_>, entry: &Entry) -> bool {
         entry.id != account::calls::OF_CALLERS
             && !rests::is_replaced(ctx, entry.element)
             && !account::waivers::is_outgrown(ctx, entry)
+            && !account::waivers::is_of_detour(ctx, entry)
     });
     own.and_then(|spot| target(ctx.state(), spot)).map(|to| go_back(ctx, entry, to)).is_some()
 }

@@ -345,6 +345,7 @@ impl Instance {
             BackEvent::WentStraightBack(it) => self.enter_passing(it.branch),
             BackEvent::WentBack(went) if went.kind.is_of_administrator() => {
                 self.account.unnamed_moves = [self.account.unnamed_moves[1], revision];
+                self.enter_detour(went);
             }
             BackEvent::WentBack(went) if went.kind != BackKind::Retract => {
                 self.account.went_back_by_itself =

@@ -1,5 +1,7 @@
 //! A move of an administrator waives only what it names, and only for the values of its time.
 
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
 use crate::owed_people::{after, says};
 use crate::rework_loops::{CFO, state_after};
 
@@ -85,4 +87,36 @@ fn no_retract_drops_a_task_that_only_a_move_has_led_to() {
     says(&retracted(9000, &format!("complete a user=cfo; {moved}")), "= m");
     says(&retracted(9000, "complete a user=cfo; return b user=bob to=a"), "= m");
     says(&retracted(9000, &format!("reroute to=b {ADMIN}")), "= m");
+}
+
+#[test]
+fn a_return_does_not_drop_a_guard_that_only_a_move_has_led_to() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> m\njob m -> x\nxor x -> a [= amount > 1000], b default
+        {CFO} +onReject=initiator -> b\nuser b assignee=bob -> pay\n{PAY}"
+    );
+    let draft = "complete d user=ines";
+    for back in
+        ["complete a user=cfo decision=reject", "complete a user=cfo; return b user=bob to=d"]
+    {
+        let second_round = |rest: &str| {
+            let mut family = Family::start(&process, IDLE);
+            family.members[0].may_stop = true;
+            family
+                .caller(&format!("{draft}; complete-job m; reroute to=a {ADMIN}; {back}; {rest}"));
+            family
+        };
+        let same = format!("{draft}; complete-job m; complete b user=bob");
+        says(&second_round(&same).state(), "an administrator sent the request to a");
+        for rest in [
+            format!("{same}; reroute to=a {ADMIN}"),
+            format!("{draft} $amount=9000; complete-job m"),
+        ] {
+            let rest = format!("{rest}; complete a user=cfo; complete b user=bob");
+            assert_eq!(second_round(&rest).state(), "pay", "{rest}");
+        }
+        let mut family = second_round(&same);
+        family.caller(&format!("mend #{} skip user=root groups=admin", family.incident()));
+        assert_eq!(family.state(), "pay");
+    }
 }

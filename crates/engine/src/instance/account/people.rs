@@ -25,6 +25,16 @@ pub(super) struct People {
     stand_ins: BTreeSet<(ElementIndex, String)>,
     /// The last visit of each node where people have had a say that does not stand, and when it was lost.
     lost_says: BTreeMap<ElementIndex, (u32, u64)>,
+    /// The last move of an administrator, if it led to a node that was not on the way.
+    detour: Option<Detour>,
+}
+
+/// A move to a node that the flow had not passed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Detour {
+    pub(crate) from: ElementIndex,
+    pub(crate) to: ElementIndex,
+    pub(crate) at: u64,
 }
 
 /// An approver who was added to an earlier task of a node.
@@ -57,6 +67,9 @@ impl People {
         self.stand_ins = stand_ins.filter_map(|(at, it)| Some((new.element(at)?, it))).collect();
         let says = self.lost_says.iter();
         self.lost_says = says.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
+        self.detour = self.detour.and_then(|it| {
+            Some(Detour { from: new.element(it.from)?, to: new.element(it.to)?, ..it })
+        });
     }
 }
 
@@ -65,6 +78,17 @@ impl Instance {
     /// the revision of that.
     pub(crate) fn lost_say_at(&self, node: ElementIndex) -> Option<(u32, u64)> {
         self.people()?.lost_says.get(&node).copied()
+    }
+
+    pub(crate) fn detour(&self) -> Option<Detour> {
+        self.people()?.detour
+    }
+
+    /// An administrator is about to move the flow.
+    pub(super) fn enter_detour(&mut self, went: &WentBack) {
+        let from = went.from.filter(|_| !went.path.iter().any(|it| it.is_target));
+        let detour = from.map(|from| Detour { from, to: went.to, at: self.revision });
+        self.account.seldom().people.detour = detour;
     }
 
     /// The flow is about to go back.
