@@ -100,7 +100,7 @@ fn about_to_refuse(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
 
 /// True in an event sub-process that a timer starts beside the flow, such as a reminder.
 fn is_of_timer(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    let around = std::iter::successors(ctx.element(element).parent, |it| ctx.element(*it).parent);
+    let around = ctx.model.around(ctx.element(element).parent);
     around.filter_map(|it| ctx.model.start_of_event_sub_process(it)).any(|it| {
         matches!(&ctx.element(it).kind, ElementKind::StartEvent(start)
             if !start.interrupting && super::times::are_timers(&start.triggers))
@@ -195,7 +195,7 @@ pub(crate) fn may_wait(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let source = ctx.element(element);
     let has_copies = source.extras().repeat.is_some() || !source.extras().inputs.is_empty();
     let is_inside = |it: &Element| {
-        let around = std::iter::successors(it.parent, |it| ctx.element(*it).parent);
+        let around = ctx.model.around(it.parent);
         around.into_iter().any(|it| it == element)
     };
     let mut all = ctx.model.definition().elements.iter();

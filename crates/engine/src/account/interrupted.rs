@@ -117,8 +117,7 @@ pub(super) fn word_of(ctx: &Ctx<'_>, id: LocalId) -> String {
 }
 
 fn is_inside(ctx: &Ctx<'_>, element: ElementIndex, around: Option<ElementIndex>) -> bool {
-    std::iter::successors(Some(Some(element)), |it| it.map(|it| ctx.element(it).parent))
-        .any(|it| it == around)
+    around.is_none_or(|around| ctx.model.around(element).any(|it| it == around))
 }
 
 /// True if a person other than the initiator has approved at a visit, or in a process that it has called.

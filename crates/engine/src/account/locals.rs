@@ -163,7 +163,7 @@ pub(super) fn hidden(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> V
     if ctx.model.guarded().is_empty() || state.scope_of(branch) == Instance::ROOT_REGION {
         return Vec::new();
     }
-    let around = std::iter::successors(Some(element), |it| ctx.element(*it).parent);
+    let around = ctx.model.around(element);
     let drawn: Vec<&String> = around.flat_map(|it| model::locals(ctx.element(it))).collect();
     let mut seen = state.variables_seen(branch);
     seen.retain(|name, _| &**name != DECISION && !drawn.iter().any(|it| **it == **name));

@@ -136,7 +136,7 @@ impl Refused<'_> {
                 || refusals::is_read_by(ctx, *it, &|at| way.contains(&at.branch))
         };
         let end = Some(self.spot.visit(state).element);
-        let around = std::iter::successors(end, |it| ctx.element(*it).parent).skip(1);
+        let around = ctx.model.around(end).skip(1);
         let mut nodes = self.refusals.iter().map(|it| it.visit(state).element).chain(around);
         self.refusals.iter().any(is_read)
             || nodes.any(|it| !can_approve(definition, here, Some(it)))

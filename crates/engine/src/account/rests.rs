@@ -462,8 +462,7 @@ pub(super) fn outdated_anywhere(ctx: &Ctx<'_>) -> Vec<Entry> {
 
 /// True for a node in a flow that an event sub-process has replaced.
 pub(crate) fn is_replaced(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    let around =
-        || std::iter::successors(Some(Some(node)), |it| it.map(|it| ctx.element(it).parent));
+    let around = || ctx.model.around(node).map(Some).chain([None]);
     let starts = around().skip(1).flat_map(|scope| ctx.model.event_starts(scope));
     let interrupting = starts.filter(|it| ctx.model.is_main(**it));
     let mut by =

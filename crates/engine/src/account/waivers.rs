@@ -285,7 +285,7 @@ fn is_scope(state: &Instance, region: LocalId) -> bool {
 fn split_off(ctx: &Ctx<'_>, tokens: &[(LocalId, Point)]) -> BTreeSet<LocalId> {
     let state = ctx.state();
     let moving = tokens.iter().map(|it| it.0).find(|it| state.branch(*it).at == Place::Moving);
-    let own = std::iter::successors(moving, |it| state.region(state.branch(*it).region).parent);
+    let own = moving.into_iter().flat_map(|it| state.branches_around(it));
     let parts = own.filter(|it| is_scope(state, state.branch(*it).region)).flat_map(|own| {
         let all = &state.region(state.branch(own).region).branches;
         all.iter().copied().filter(move |it| *it != own)

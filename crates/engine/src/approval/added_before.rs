@@ -38,7 +38,7 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
 
 /// True if the engine has undone a node by itself, or a repeated activity around it, and has not passed that since.
 fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    let around = std::iter::successors(Some(node), |it| ctx.element(*it).parent);
+    let around = ctx.model.around(node);
     let mut whole = around.filter(|it| *it == node || ctx.element(*it).extras().repeat.is_some());
     whole.any(|it| ctx.state().account().asked_again().any(|again| again == it))
 }

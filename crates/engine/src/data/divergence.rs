@@ -225,7 +225,7 @@ fn comes_again(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
     let at: BTreeSet<ElementIndex> =
         tokens.filter_map(|(id, _)| reach::standing(state, *id)).collect();
     // To reach an element, a token first reaches the sub-process around it.
-    std::iter::successors(Some(element), |it| ctx.element(*it).parent).any(|element| {
+    ctx.model.around(element).any(|element| {
         let incoming = &ctx.element(element).incoming;
         let leads = reach::backward(ctx.model.definition(), element, incoming, &[]);
         at.iter().any(|at| leads[at.0 as usize])

@@ -59,10 +59,7 @@ impl Model {
     /// The variables that the file sets at an element, or anywhere inside it.
     pub(crate) fn set_within(&self, element: ElementIndex) -> impl Iterator<Item = &str> {
         let all = (0u32..).map(ElementIndex).zip(&self.definition.elements);
-        let is_within = move |at: ElementIndex| {
-            std::iter::successors(Some(at), |it| self.definition.element(*it).parent)
-                .any(|it| it == element)
-        };
+        let is_within = move |at: ElementIndex| self.around(at).any(|it| it == element);
         all.filter(move |(at, _)| is_within(*at)).flat_map(|(_, it)| set_by(it))
     }
 

@@ -375,6 +375,14 @@ impl Model {
         sources::asked_at(self.definition.element(element)).into_iter()
     }
 
+    /// An element, and the sub-processes around it from the inside out.
+    pub(crate) fn around(
+        &self,
+        element: impl Into<Option<ElementIndex>>,
+    ) -> impl Iterator<Item = ElementIndex> + Clone {
+        std::iter::successors(element.into(), |it| self.definition.element(*it).parent)
+    }
+
     /// All expressions of an element, without those of its lines.
     pub(crate) fn expressions_at(&self, element: ElementIndex) -> Vec<&Expression> {
         sources::of_element(self.definition.element(element))

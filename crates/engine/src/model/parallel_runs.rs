@@ -88,7 +88,7 @@ fn insides(model: &Model) -> BTreeMap<ElementIndex, (&MultiInstance, Vec<&Elemen
     let definition = &model.definition;
     let mut found: BTreeMap<_, (_, Vec<_>)> = BTreeMap::new();
     for element in &definition.elements {
-        for index in around(model, element.parent) {
+        for index in model.around(element.parent) {
             let outer = definition.element(index);
             if let Some(Repeat::MultiInstance(rules)) = &outer.extras().repeat
                 && !rules.sequential
@@ -98,11 +98,6 @@ fn insides(model: &Model) -> BTreeMap<ElementIndex, (&MultiInstance, Vec<&Elemen
         }
     }
     found
-}
-
-/// A scope and those around it.
-fn around(model: &Model, scope: Option<ElementIndex>) -> impl Iterator<Item = ElementIndex> {
-    std::iter::successors(scope, |it| model.definition.element(*it).parent)
 }
 
 fn names(
@@ -131,12 +126,10 @@ fn names(
     share(&mut model.guarded.iter().map(String::as_str), "an approval guards it");
     let calculated = definition.form.iter().filter(|it| it.calculate.is_some());
     share(&mut calculated.map(|it| it.name.as_str()), "the form calculates it");
-    let (inner, outer): (Vec<_>, Vec<_>) = definition
-        .data_objects
-        .iter()
-        .partition(|it| around(model, it.scope).any(|it| it == index));
+    let (inner, outer): (Vec<_>, Vec<_>) =
+        definition.data_objects.iter().partition(|it| model.around(it.scope).any(|it| it == index));
     let is_seen = |scope: Option<ElementIndex>| {
-        scope.is_none_or(|scope| around(model, Some(index)).any(|it| it == scope))
+        scope.is_none_or(|scope| model.around(Some(index)).any(|it| it == scope))
     };
     let mut outer = outer.iter().filter(|it| is_seen(it.scope)).map(|it| it.name.as_str());
     share(&mut outer, "it is a data object outside of them");

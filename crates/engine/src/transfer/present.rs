@@ -343,7 +343,7 @@ impl Replay<'_> {
 pub(super) fn accept_earlier_round(ctx: &mut Ctx<'_>, branch: LocalId, node: ElementIndex) {
     let mut missing = last_check::missing(ctx, None);
     missing.retain(|debt| {
-        let mut around = std::iter::successors(Some(debt.element), |it| ctx.element(*it).parent);
+        let mut around = ctx.model.around(debt.element);
         around.any(|it| it == node) && !ctx.state().is_of_another_run(debt.spot.branch, branch)
     });
     record_accepted(ctx, &missing);

@@ -39,7 +39,7 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
         });
         names.extend(entered.iter().map(|it| it.name.to_string()));
         if let Some(at) = at.filter(|_| marked == Some(true)) {
-            let around = std::iter::successors(Some(at), |it| ctx.element(*it).parent);
+            let around = ctx.model.around(at);
             let own = around.flat_map(|it| &ctx.element(it).extras().inputs);
             let mappings = own.chain(inputs(caller, call.element));
             names.extend(mappings.filter_map(|it| it.target.first().cloned()));
@@ -106,7 +106,7 @@ fn is_calculated(ctx: &Ctx<'_>, name: &str) -> bool {
 }
 
 fn is_local_around(ctx: &Ctx<'_>, at: ElementIndex, name: &str) -> bool {
-    let around = std::iter::successors(Some(at), |it| ctx.element(*it).parent);
+    let around = ctx.model.around(at);
     around.flat_map(|it| model::locals(ctx.element(it))).any(|it| it == name)
 }
 
@@ -122,7 +122,7 @@ fn inputs<'a>(ctx: &Ctx<'a>, element: ElementIndex) -> impl Iterator<Item = &'a 
 /// True if a mapping of an element makes a variable of approved values, or if the variable is made of the item of
 /// a run at that element or around it.
 fn is_converted(ctx: &Ctx<'_>, at: ElementIndex, name: &str, approved: &BTreeSet<String>) -> bool {
-    let around = || std::iter::successors(Some(at), |it| ctx.element(*it).parent);
+    let around = || ctx.model.around(at);
     let items = around().filter_map(|it| match &ctx.element(it).extras().repeat {
         Some(Repeat::MultiInstance(rules)) => rules.element_variable.as_deref(),
         _ => None,

@@ -59,7 +59,7 @@ fn counts_approval(ctx: &Ctx<'_>, undone: &[&Visit], step: &Visit, name: &str) -
     let Some(last) = decided.max_by_key(|it| it.gave) else { return false };
     let steps = model.building_on(name);
     let counts = |at: &ElementIndex| steps.iter().any(|it| it.0 == *at);
-    let mut around = std::iter::successors(Some(step.element), |it| ctx.element(*it).parent);
+    let mut around = ctx.model.around(step.element);
     let is_one_of_several = steps.iter().any(|it| it.0 != step.element)
         || around.any(|it| ctx.element(it).extras().repeat.is_some());
     let since = way.iter().filter(|it| (last.gave..=step.gave).contains(&it.gave));

@@ -53,7 +53,7 @@ pub(super) fn records(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
             makes(ctx, *it, name) && can_approve(definition, Point::Out(*it), Some(reader))
         })
     };
-    let around = std::iter::successors(Some(node), |it| ctx.element(*it).parent);
+    let around = ctx.model.around(node);
     around.filter(is_skipped).chain(choices::all(ctx).filter(leads_past)).any(is_set_behind)
 }
 
