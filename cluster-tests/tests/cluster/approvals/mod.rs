@@ -19,6 +19,7 @@ mod people_once_more;
 mod people_outside;
 mod people_rules;
 pub(crate) mod proofs;
+mod recounted;
 mod resolver;
 mod returning;
 mod shown;
