@@ -53,5 +53,4 @@ fn an_undone_approval_is_not_counted_after_all_nodes_were_killed() {
     assert_eq!(incident(&case), before);
     good(post(&format!("/v1/incidents/{}/resolve", text(&before["key"])), &json!({})));
     assert_eq!(case.outcome()["class"], "rejected");
-    assert_eq!(case.variables()["yes"], 0);
 }

@@ -157,10 +157,13 @@ pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex) -> bool {
 fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
     const TOLD_MAX: usize = 10;
     let told: Vec<String> = missing.iter().take(TOLD_MAX).map(|it| it.told(ctx)).collect();
-    (!told.is_empty()).then(|| {
-        format!(
-            "the approval is not earned: {}; retry this incident to ask again, or skip it to waive this",
-            told.join("; ")
-        )
-    })
+    let oldest = missing.iter().min_by_key(|it| it.spot.visit(ctx.state()).gave)?;
+    let way_out = match oldest.can_be_asked_again(ctx) {
+        true => "retry this incident to ask again, or skip it",
+        false if oldest.kind == DebtKind::Value && oldest.retry.is_none() => {
+            "then retry this incident, or skip it"
+        }
+        false => "reroute the instance, or skip this incident",
+    };
+    Some(format!("the approval is not earned: {}; {way_out} to waive this", told.join("; ")))
 }

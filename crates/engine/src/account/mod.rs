@@ -31,8 +31,6 @@ pub(crate) mod last_check;
 pub(crate) mod waivers;
 pub(crate) mod rules;
 
-use std::sync::Arc;
-
 use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
@@ -89,15 +87,24 @@ pub(crate) struct Entry {
     pub(crate) id: u64,
     pub(crate) people: Vec<String>,
     pub(crate) names: Vec<String>,
-    /// For a debt that the [`recount`] has found: the variables that get other values before the choice is made again.
-    pub(crate) recounted: Vec<Arc<str>>,
+    /// For a debt that the [`recount`] has found.
+    pub(crate) retry: Option<recount::Retry>,
 }
 
 impl Entry {
     fn new(kind: DebtKind, state: &Instance, spot: Spot, id: u64) -> Self {
         let element = spot.visit(state).element;
-        let (people, names, recounted) = Default::default();
-        Self { kind, spot, element, id, people, names, recounted }
+        let (people, names, retry) = Default::default();
+        Self { kind, spot, element, id, people, names, retry }
+    }
+
+    /// False if going back to its visit would not end it.
+    pub(crate) fn can_be_asked_again(&self, ctx: &Ctx<'_>) -> bool {
+        self.id != calls::OF_CALLERS
+            && !rests::is_replaced(ctx, self.element)
+            && !waivers::is_outgrown(ctx, self)
+            && !waivers::is_of_detour(ctx, self)
+            && !matches!(self.retry, Some(recount::Retry::Impossible))
     }
 
     /// What is missing, in words.
@@ -108,7 +115,7 @@ impl Entry {
         match self.kind {
             DebtKind::Refusal => format!("the refusal{of} at {node} stands"),
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
-            DebtKind::Value if !self.recounted.is_empty() => {
+            DebtKind::Value if self.retry.is_some() => {
                 format!(
                     "the request has passed {node} only because {names} was overwritten, or is left from an undone round"
                 )
@@ -134,9 +141,7 @@ impl Entry {
             DebtKind::Value => format!("{names} has changed since {node} was decided"),
             DebtKind::Branch => format!("a branch of {node} was not finished"),
             DebtKind::Decision if waivers::is_of_detour(ctx, self) => {
-                format!(
-                    "an administrator sent the request to {node}, and a return has undone that: reroute to that node"
-                )
+                format!("an administrator sent the request to {node}, and a return has undone that")
             }
             DebtKind::Decision => format!("{node} lacks the approval{of}"),
             DebtKind::Step => format!("the temporary step{of} at {node} was not taken"),

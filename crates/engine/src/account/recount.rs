@@ -21,11 +21,23 @@ use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
-use crate::instance::{Change, DECISION, Instance, OUTCOME_VARIABLES, Visit, is_digest};
+use crate::flow::route::Choice;
+use crate::instance::{Change, DECISION, Instance, OUTCOME_VARIABLES, Occasion, Visit, is_digest};
 use crate::key::LocalId;
 use crate::model;
 
 type Names = BTreeSet<Arc<str>>;
+
+/// How a choice is made again. The results of undone steps always stay, because they may record a payment.
+#[derive(Debug, Clone)]
+pub(crate) enum Retry {
+    /// Overwritten results, and what was made of them, get their values back.
+    Restore(Names),
+    /// The gateway takes the lines that the recount has found.
+    Lines(Choice),
+    /// That would repeat work which has gone out, or come to the same choice.
+    Impossible,
+}
 
 /// Why a variable would have another value.
 #[derive(Debug, Clone, Default)]
@@ -127,15 +139,13 @@ pub(super) fn unearned(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     recount.found
 }
 
-/// The values with which the flow begins again at a visit, so that the choice of a debt is made without them.
+/// The values with which the flow begins again at a visit, so that the choice of a debt gets what was computed.
 pub(crate) fn values_for(ctx: &Ctx<'_>, debt: &Entry, to: Spot) -> Variables {
-    if debt.recounted.is_empty() {
-        return Variables::new();
-    }
+    let Some(Retry::Restore(names)) = &debt.retry else { return Variables::new() };
     let mut recount = Recount::new(ctx, from_callers(ctx));
     recount.run(Some(to));
     let mut values = recount.count.over(&recount.history.values_at(entered_at(ctx.state(), to)));
-    values.retain(|name, _| debt.recounted.contains(name));
+    values.retain(|name, _| names.contains(name));
     values
 }
 
@@ -185,7 +195,10 @@ impl<'c, 'a> Recount<'c, 'a> {
                     self.compute(spot);
                     last = Some(spot);
                 }
-                Moment::Chooses(spot) => self.judge_lines(spot, at),
+                Moment::Chooses(spot) => {
+                    self.judge_events(spot, at);
+                    self.judge_lines(spot, at);
+                }
                 Moment::Writes(change) => {
                     let by = last.filter(|it| at < self.end_of(*it));
                     for (name, before) in &change.before {
@@ -200,7 +213,7 @@ impl<'c, 'a> Recount<'c, 'a> {
     /// The elements that have had a visit which does not stand.
     fn undone_makers(&self) -> Vec<ElementIndex> {
         let (state, mut standing) = (self.ctx.state(), BTreeMap::new());
-        if state.account().last_went_back() == 0 {
+        if state.account().cut_at() == 0 {
             return Vec::new();
         }
         for spot in &self.standing {
@@ -249,7 +262,9 @@ impl<'c, 'a> Recount<'c, 'a> {
         }
         let (known, now) =
             (self.count.other.remove(name), self.history.value_at(name, write.at + 1));
-        let other = if is_left_behind(ctx, write, undone) {
+        let other = if write.change.occasion == Occasion::Undo {
+            known
+        } else if is_left_behind(ctx, write, undone) {
             let cause = Cause { undone_at: Some(write.at), is_certain: true, ..Cause::default() };
             // A count begins with nothing in it.
             let before = match (&write.before, &now) {
@@ -262,7 +277,7 @@ impl<'c, 'a> Recount<'c, 'a> {
                 (before, _) => before.clone(),
             };
             known.or(Some((before, cause)))
-        } else if write.is_by_person() && !is_offered(ctx, name) {
+        } else if write.change.is_by_person() && !is_offered(ctx, name) {
             self.overwritten(write, known)
         } else {
             self.count.results.remove(name);
@@ -273,7 +288,7 @@ impl<'c, 'a> Recount<'c, 'a> {
         }
     }
 
-    /// The result that a person has replaced, for the values that they have sent with it.
+    /// The result that a person has replaced, for the present values.
     fn overwritten(
         &self,
         write: &Write<'_>,
@@ -281,7 +296,7 @@ impl<'c, 'a> Recount<'c, 'a> {
     ) -> Option<(Value, Cause)> {
         let sources = self.count.results.get(write.name)?.clone();
         let again = self.makers.get(write.name).and_then(|spot| {
-            let values = self.count.over(&self.history.values_at(write.at + 1));
+            let values = self.count.over(&Variables::new());
             let element = spot.visit(self.ctx.state()).element;
             let anew = computed::anew(self.ctx, spot.branch, element, &values)?;
             anew.gives.ok().filter(|_| !anew.read.contains(write.name))?.remove(write.name)
@@ -307,24 +322,21 @@ struct Write<'w> {
     by: Option<Spot>,
 }
 
-impl Write<'_> {
-    fn is_by_person(&self) -> bool {
-        self.change.writer.as_ref().is_some_and(|it| !it.person.is_empty())
-    }
-}
-
 /// True for a result of an undone step. What is guarded has been approved with the value that it has.
 fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> bool {
     let has_made_it = |at: &ElementIndex| {
         let is_its_way = match ctx.element(*at).kind {
-            ElementKind::UserTask(_) => write.is_by_person(),
-            ElementKind::CallActivity(_) => write.change.writer.is_some() && !write.is_by_person(),
+            ElementKind::UserTask(_) => write.change.is_by_person(),
+            ElementKind::CallActivity(_) => {
+                write.change.writer.is_some() && !write.change.is_by_person()
+            }
             _ => write.change.writer.is_none(),
         };
         is_its_way && calls::computes(ctx, ctx.model, *at, write.name)
     };
     write.by.is_none()
-        && write.at < ctx.state().account().last_went_back()
+        && write.change.occasion == Occasion::Other
+        && write.at < ctx.state().account().cut_at()
         && undone.iter().any(has_made_it)
         && !choices::is_guarded(ctx, write.name)
 }

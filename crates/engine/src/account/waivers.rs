@@ -32,10 +32,7 @@ pub(crate) fn waive(ctx: &mut Ctx<'_>, by: &str, missing: &[Entry]) {
 /// since that move. The waiver was for the old values.
 pub(crate) fn outgrown(ctx: &Ctx<'_>, since: u64) -> Vec<Outgrown> {
     let state = ctx.state();
-    outgrown_by(ctx, |_, name| {
-        state.changed_at(name) > since
-            && state.writer_of(name).is_some_and(|it| !it.person.is_empty())
-    })
+    outgrown_by(ctx, |_, name| state.changed_at(name) > since && state.was_set_by_person(name))
 }
 
 /// A waived node, and the variables that have changed.

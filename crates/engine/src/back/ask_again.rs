@@ -10,6 +10,7 @@ use super::{
     earlier_people, effects, event_branches, leave, rules_of, straight_back, take_back_results,
     undo,
 };
+use crate::account::recount::Retry;
 use crate::account::{self, Entry, Point, refusals, rests};
 use crate::approval;
 use crate::command::Variables;
@@ -20,7 +21,7 @@ use crate::event::{
     BackEvent, BackKind, BranchReadmitted, DebtKind, Done, Event, NodeEntered, Readmission,
     StraightBackPlanned, WentBack,
 };
-use crate::flow::{join, merge};
+use crate::flow::{join, merge, route};
 use crate::instance::{ActivityState, Instance, Place};
 use crate::key::LocalId;
 use crate::rejection::Rejection;
@@ -217,12 +218,7 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
 
 /// Asks the node of a debt again. False if the flow can't go back there.
 pub(crate) fn for_debt(ctx: &mut Ctx<'_>, entry: &Entry) -> bool {
-    let own = Some(entry.spot).filter(|_| {
-        entry.id != account::calls::OF_CALLERS
-            && !rests::is_replaced(ctx, entry.element)
-            && !account::waivers::is_outgrown(ctx, entry)
-            && !account::waivers::is_of_detour(ctx, entry)
-    });
+    let own = Some(entry.spot).filter(|_| entry.can_be_asked_again(ctx));
     own.and_then(|spot| target(ctx.state(), spot)).map(|to| go_back(ctx, entry, to)).is_some()
 }
 
@@ -277,7 +273,7 @@ fn needs(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: ElementIndex) -> bool 
 
 /// The visit that the flow can go back to for a visit: that one, or else the fork, sub-process or
 /// repeated activity around it that is over.
-fn target(state: &Instance, mut spot: Spot) -> Option<Spot> {
+pub(crate) fn target(state: &Instance, mut spot: Spot) -> Option<Spot> {
     loop {
         let branch = state.branch(spot.branch);
         let region = state.region(branch.region);
@@ -308,7 +304,7 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         .then(|| straight_back::plan(ctx, to, open.map(approval::put_aside)));
     let repeated = gone_out(ctx, to).filter(|_| plan.is_none());
     let vote = match entry.kind {
-        DebtKind::Value if !entry.recounted.is_empty() => None,
+        DebtKind::Value if entry.retry.is_some() => None,
         DebtKind::Value => earlier_people::for_new_value(ctx, to, rules_of(ctx, element)),
         // The votes stay, and those who were left out are asked.
         DebtKind::Decision => to
@@ -354,6 +350,10 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
             branch,
             readmission: Readmission { kind: BackKind::Return, vote },
         });
+    }
+    if let Some(Retry::Lines(choice)) = &entry.retry {
+        ctx.emit(NodeEntered { branch, element, flow: None, at: ctx.now });
+        return route::take(ctx, branch, element, choice.clone());
     }
     let Some(plan) = plan else { return enter(ctx, branch, element, is_outdated) };
     ctx.emit(NodeEntered { branch, element, flow: None, at: ctx.now });

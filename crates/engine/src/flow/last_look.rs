@@ -70,8 +70,19 @@ fn holds(ctx: &Ctx<'_>, branch: LocalId, event: ElementIndex) -> Result<bool, St
     Ok(false)
 }
 
+/// In a process with guards, a rejected end counts as one.
 fn leads_to_guard(ctx: &Ctx<'_>, event: ElementIndex, host: ElementIndex) -> bool {
-    let ahead = account::can_reach(ctx.model.definition(), [Point::In(event)], Some(host));
+    let (definition, source) = (ctx.model.definition(), ctx.element(host));
+    // What a payment has done is no reason to ask about it, or to make it again.
+    let leads_back =
+        || account::can_reach(definition, [Point::In(event)], None).contains(&Point::In(host));
+    if source.extras().pays.unwrap_or_else(|| account::has_effect(source) && leads_back()) {
+        return false;
+    }
+    if !account::can_approve(definition, Point::In(event), None) {
+        return calls::has_guards(ctx);
+    }
+    let ahead = account::can_reach(definition, [Point::In(event)], Some(host));
     ahead.into_iter().any(|at| match (at, &ctx.element(at.element()).kind) {
         (Point::In(task), ElementKind::UserTask(_)) => !rules_of(ctx, task).guarded.is_empty(),
         (Point::In(_), ElementKind::CallActivity(_)) => calls::has_guards(ctx),

@@ -17,6 +17,7 @@ use crate::key::LocalId;
 use crate::{NodeSide, approval};
 
 /// The flows that an element chose, or would choose.
+#[derive(Debug, Clone)]
 pub(crate) struct Choice {
     /// Variables that the conditions read.
     pub(crate) inputs: Variables,
@@ -50,15 +51,17 @@ pub(crate) fn depart(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     }
     match choose(ctx, branch, element, &Variables::new()) {
         Ok(None) => fork(ctx, branch, element, &source.outgoing),
-        Ok(Some(Choice { inputs, flows })) => {
-            let flows = own_lines::to_take(ctx, branch, element, flows);
-            ctx.emit(RouteDecided { branch, element, inputs, flows: flows.clone() });
-            if refusals::end_if_lost_by(ctx, branch, &flows) {
-                return;
-            }
-            fork(ctx, branch, element, &flows);
-        }
+        Ok(Some(choice)) => take(ctx, branch, element, choice),
         Err((code, message)) => ctx.stop(branch, element, Stage::Leaving, code, message),
+    }
+}
+
+/// Leaves an element by the flows of a choice.
+pub(crate) fn take(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, choice: Choice) {
+    let flows = own_lines::to_take(ctx, branch, element, choice.flows);
+    ctx.emit(RouteDecided { branch, element, inputs: choice.inputs, flows: flows.clone() });
+    if !refusals::end_if_lost_by(ctx, branch, &flows) {
+        fork(ctx, branch, element, &flows);
     }
 }
 

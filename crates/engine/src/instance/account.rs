@@ -9,11 +9,8 @@ use std::sync::Arc;
 use bpmn::ElementIndex;
 use expr::Value;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
-use super::{
-    ActivityState, Call, Holder, Instance, ItemState, OUTCOME_VARIABLES, Place, SharedMap, Visit,
-};
+use super::{ActivityState, Call, Instance, ItemState, OUTCOME_VARIABLES, Place, SharedMap, Visit};
 use crate::command::DefinitionRef;
 
 use crate::event::{
@@ -24,16 +21,13 @@ use crate::event::{
 use crate::is_refusal;
 use crate::key::{Key, LocalId};
 
-/// Of a larger value only a digest is kept.
-const KEPT_BYTES_MAX: usize = 512;
-/// How a digest begins.
-const DIGEST: &str = "\0sha256:";
-
+mod changes;
 mod imported;
 mod people;
 mod renumber;
 mod rule_book;
 
+pub(crate) use changes::{Change, Occasion, is_digest, kept};
 pub use imported::ImportOrigin;
 pub(crate) use people::AddedApprover;
 
@@ -88,6 +82,10 @@ struct Seldom {
     asked_again: BTreeSet<ElementIndex>,
     /// When an administrator passed over a node that has not opened since.
     passed_over: BTreeMap<ElementIndex, u64>,
+    /// When visits were last taken off a path.
+    cut_at: u64,
+    /// True from the return of a person until a token moves.
+    is_returning: bool,
     people: people::People,
     imported: Option<ImportOrigin>,
     rules: Option<Arc<rule_book::RuleBook>>,
@@ -122,30 +120,6 @@ pub(crate) struct Writer {
     pub(crate) is_again: bool,
     /// True if the work is the initiator's, whoever does it.
     pub(crate) is_hers: bool,
-}
-
-/// Variables of one holder that got new values.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Change {
-    pub(crate) holder: Holder,
-    pub(crate) writer: Option<Writer>,
-    /// What they were before, in the form of [`kept`].
-    pub(crate) before: Vec<(Arc<str>, Option<Value>)>,
-}
-
-/// The form in which the account keeps a value.
-pub(crate) fn kept(value: &Value) -> Value {
-    if value.size_bytes() <= KEPT_BYTES_MAX {
-        return value.clone();
-    }
-    let digest = Sha256::digest(value.to_json().to_string());
-    let text: String = DIGEST.chars().chain(digest.iter().map(|byte| char::from(*byte))).collect();
-    Value::from(text.as_str())
-}
-
-/// True for a value of which [`kept`] has only the digest.
-pub(crate) fn is_digest(value: &Value) -> bool {
-    matches!(value, Value::String(text) if text.starts_with(DIGEST))
 }
 
 impl Account {
@@ -201,9 +175,13 @@ impl Account {
         self.seldom.as_ref()?.came_back.get(&(visit.element, visit.number)).copied()
     }
 
-    /// When the flow last went back, or 0.
-    pub(crate) fn last_went_back(&self) -> u64 {
-        self.seldom.iter().flat_map(|it| it.came_back.values().copied()).max().unwrap_or(0)
+    /// When visits were last undone, or 0.
+    pub(crate) fn cut_at(&self) -> u64 {
+        self.seldom.as_ref().map_or(0, |it| it.cut_at)
+    }
+
+    fn is_returning(&self) -> bool {
+        self.seldom.as_ref().is_some_and(|it| it.is_returning)
     }
 
     pub(crate) fn asked_again(&self) -> impl Iterator<Item = ElementIndex> {
@@ -288,6 +266,11 @@ impl Instance {
         if self.account.writer.is_some() && !may_belong_to_a_vote(event) {
             (self.account.writer, self.account.rested_at) = (None, revision);
         }
+        if self.account.is_returning()
+            && matches!(event, Event::Token(TokenEvent::Entered(_) | TokenEvent::FlowTaken(_)))
+        {
+            self.account.seldom().is_returning = false;
+        }
         match event {
             Event::Task(event) => self.enter_work(event),
             Event::Activity(ActivityEvent::Cancelled(it)) => {
@@ -339,9 +322,12 @@ impl Instance {
         if let BackEvent::WentBack(went) = event {
             let visit = (went.to, self.visits(went.to) + 1);
             self.account.seldom().came_back.insert(visit, revision);
+            self.account.seldom().is_returning =
+                went.kind == BackKind::Return && !went.operator.is_empty();
             self.enter_undone_says(went);
         }
         match event {
+            BackEvent::PathCut(_) => self.account.seldom().cut_at = revision,
             BackEvent::WentStraightBack(it) => self.enter_passing(it.branch),
             BackEvent::WentBack(went) if went.kind.is_of_administrator() => {
                 self.account.unnamed_moves = [self.account.unnamed_moves[1], revision];
@@ -543,32 +529,6 @@ impl Instance {
             self.enter_stand_in(id, person);
         }
         self.account.writer = Some(Writer { vote, person, is_submit, is_again, is_hers });
-    }
-
-    /// Enters the present values of variables that are about to change.
-    pub(super) fn enter_change(&mut self, holder: Holder, names: &[Arc<str>]) {
-        let is_seen = match holder {
-            Holder::Region(_) => true,
-            Holder::Branch(branch) => matches!(self.branch(branch).at, Place::Activity(_)),
-        };
-        let (account, held) = (&self.account, self.held_by(holder));
-        if account.began_at == 0 || !is_seen {
-            return;
-        }
-        let before = names.iter().filter_map(|name| {
-            let old = held.and_then(|it| it.get(name));
-            // Nothing rests on a value that came after the last rest.
-            let since = account.rested_at.max(if old.is_some() { account.moved_at } else { 0 });
-            let is_it =
-                |it: &Change| it.holder == holder && it.before.iter().any(|it| it.0 == *name);
-            (since > 0 && !account.changes_since(since).any(is_it))
-                .then(|| (name.clone(), old.map(kept)))
-        });
-        let before: Vec<_> = before.collect();
-        if !before.is_empty() {
-            let change = Change { holder, writer: self.account.writer.clone(), before };
-            self.account.changes.insert(self.revision, Arc::new(change));
-        }
     }
 }
 

@@ -45,7 +45,12 @@ impl Instance {
     /// The decision that a branch goes on with. None if no task was decided on its way. If a task
     /// was completed without a word, that is an approval.
     pub(crate) fn decision_of(&self, branch: LocalId) -> Option<&str> {
-        combined(self.said_on_the_way(branch)).map(word)
+        self.decision_after(branch, usize::MAX)
+    }
+
+    /// The same after this number of its visits.
+    pub(crate) fn decision_after(&self, branch: LocalId, visits: usize) -> Option<&str> {
+        combined(self.said_before(branch, visits)).map(word)
     }
 
     /// The word that the person gave with that decision, if any.

@@ -462,22 +462,3 @@ fn a_called_process_does_not_pay_what_it_has_set_under_a_name_that_it_did_not_ge
         assert_eq!(family.members[1].instance.incidents().len(), usize::from(stops));
     }
 }
-
-#[test]
-fn work_that_may_pay_does_not_go_out_with_what_a_worker_has_set_under_such_a_name() {
-    let call = call("propagateAllParentVariables='false'", "");
-    let caller = format!("start s -> a\n{CFO} -> c\n{call}\nflow c -> e\nend e");
-    for (mark, amount, stops) in [
-        (" pays=true", 100, false),
-        (" pays=true", 90_000, true),
-        ("", 90_000, true),
-        (" pays=false", 90_000, false),
-    ] {
-        let called = format!("start s -> b\njob b -> pay\njob pay{mark} -> e\nend e");
-        let mut family = Family::start(&caller, called.leak());
-        family.members[0].may_stop = true;
-        family.caller("complete a user=cfo");
-        family.child(&format!("complete-job b $amount={amount}"));
-        assert_eq!(family.members[1].instance.incidents().len(), usize::from(stops), "{mark}");
-    }
-}

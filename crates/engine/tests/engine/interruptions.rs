@@ -346,3 +346,27 @@ fn a_condition_waits_for_a_temporary_step_and_for_no_way_straight_back() {
     let acts = "complete b user=bob; return n user=nia to=b; complete b user=bob $risk=5000";
     assert_eq!(state_after(&watched(back, "risk>1000"), acts), "a");
 }
+
+#[test]
+fn in_a_process_with_guards_a_condition_before_a_rejected_end_sees_the_results_too() {
+    let process = format!(
+        "start s -> a\n{CFO} -> b\njob b -> pay\nboundary t on=b condition==risk>5 -> no
+        end no outcome=no rejected\n{PAY}"
+    );
+    for (risk, wanted) in [(1, "pay"), (9, "rejected no")] {
+        let acts = format!("complete a user=cfo; complete-job b $risk={risk}");
+        assert_eq!(state_after(&process, &acts), wanted);
+    }
+}
+
+#[test]
+fn the_result_of_a_payment_does_not_lead_back_to_it() {
+    for mark in ["", " pays=true"] {
+        let process = format!(
+            "start s -> a\n{CFO} -> pay\njob pay{mark} -> e\nboundary t on=pay condition==balance<100 -> a
+            end e outcome=e"
+        );
+        let acts = "set $balance=150; complete a user=cfo; complete-job pay $balance=50";
+        assert_eq!(state_after(&process, acts), "completed e");
+    }
+}

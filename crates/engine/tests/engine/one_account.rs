@@ -27,7 +27,8 @@ impl Family {
             )
         };
         let caller = caller.replace("CALL", &call(true)).replace("ONE_WAY", &call(false));
-        let members = vec![Driver::new(model(&caller))];
+        let mut members = vec![Driver::new(model(&caller))];
+        members[0].library.child = Some(model(called));
         let mut family = Self { called, members, delivers: true };
         family.caller("deploy child=1; start by=ines $amount=100");
         family

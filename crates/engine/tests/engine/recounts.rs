@@ -261,3 +261,127 @@ fn results_that_get_a_request_past_nobody_stop_nothing() {
         );
     }
 }
+
+/// True unless the payment has gone out, or can without another decision.
+fn is_held(family: &Family) -> bool {
+    ["a", STOPPED, "rejected no"].contains(&&*state(family))
+}
+
+#[test]
+fn an_undone_approval_does_not_count_whatever_has_undone_it() {
+    let approved = "complete d user=ines; complete a user=cfo";
+    let returned = "return z user=zed to=d";
+    for result in ["yes + 1", "1"] {
+        let source = format!("if decision = \"approve\" then {result} else yes");
+        let caller = format!(
+            "a\n{CFO} +onReject=line -> k\n{}\nuser z assignee=zed -> w
+            xor w -> d [= decision = \"reject\"] rework, x default
+            xor x -> pay [= yes >= 1], no default\n{NO}\n{PAY}",
+            script("k", "yes", &source, "z")
+        );
+        for back in [
+            returned.to_owned(),
+            "complete z user=zed decision=reject".to_owned(),
+            format!("reroute to=d user=root groups=admin reason=r; {approved}; {returned}"),
+        ] {
+            let second_round = |word: &str| {
+                let commands = format!(
+                    "complete d user=ines $yes=0; complete a user=cfo; {back}; complete d user=ines $amount=9000; \
+                     complete a user=cfo decision={word}; complete z user=zed"
+                );
+                played(&caller, IDLE, &commands)
+            };
+            assert!(is_held(&second_round("reject")), "{result}: {back}");
+            assert_eq!(state(&second_round("approve")), "pay", "{result}: {back}");
+        }
+    }
+}
+
+#[test]
+fn a_result_is_overwritten_in_vain_whenever_that_happens() {
+    let computed = format!("k\n{}", script("k", "tier", "if amount > 1000 then 2 else 1", "z"));
+    let chosen = format!(
+        "h\nxor h -> k [= amount > 1000], j default\n{}\n{}",
+        script("k", "tier", "2", "z"),
+        script("j", "tier", "1", "z")
+    );
+    let lines = "user b assignee=bob -> g\nxor g -> a [= tier = 2], pay default";
+    let second = format!(
+        "user b assignee=bob -> i\n{}\nxor g -> a [= big], pay default",
+        script("i", "big", "tier = 2", "g")
+    );
+    let event = "user b assignee=bob -> pay\nboundary t on=b condition==tier=2 -> a";
+    let large = "$amount=9000; complete z user=zed";
+    for (maker, reader, acts) in [
+        (
+            &computed,
+            &*second,
+            format!(
+                "{large}; return b user=bob to=z $tier=1; complete z user=zed; complete b user=bob"
+            ),
+        ),
+        (
+            &computed,
+            lines,
+            "$amount=200; complete z user=zed $tier=0; complete b user=bob $amount=9000".to_owned(),
+        ),
+        (&computed, event, format!("{large} $tier=1; complete b user=bob")),
+        (&chosen, lines, format!("{large} $tier=1; complete b user=bob")),
+    ] {
+        let caller = format!("{maker}\nuser z assignee=zed -> b\n{reader}\n{CFO} -> pay\n{PAY}");
+        let family = played(&caller, IDLE, &format!("complete d user=ines {acts}"));
+        assert_eq!(after(family, "retry"), "a", "{caller}: {acts}");
+    }
+}
+
+#[test]
+fn a_gateway_leads_to_the_guard_of_a_process_that_was_never_called() {
+    let caller = format!(
+        "g\nxor g -> c [= amount > 1000], b default\nCALL\nflow c -> b\nuser b assignee=bob -> pay\n{PAY}"
+    );
+    let called = format!("start s -> a\n{CFO} -> e\nend e");
+    for (amount, wanted) in [(200, "pay"), (9000, "a")] {
+        let commands = format!("complete d user=ines; complete b user=bob $amount={amount}");
+        assert_eq!(state(&played(&caller, &called, &commands)), wanted);
+    }
+}
+
+#[test]
+fn after_some_rounds_of_rework_somebody_else_decides() {
+    let caller = format!(
+        "k\n{}\nuser a who=ann -> w\nxor w -> pay [= decision = \"approve\"], d [= round < 2] rework, b default
+        user b who=bob -> pay\n{PAY}",
+        script("k", "round", "round + 1", "a")
+    );
+    let refused = "complete a user=ann decision=reject";
+    let commands = format!(
+        "complete d user=ines $round=0; {refused}; complete d user=ines; {refused}; complete b user=bob"
+    );
+    assert_eq!(state(&played(&caller, IDLE, &commands)), "pay");
+}
+
+#[test]
+fn a_retry_takes_no_result_back_and_repeats_no_payment() {
+    let first = "complete d user=ines $amount=5000 $paid=0; complete a user=cfo; complete-job m";
+    let second = "return b user=bob to=d; complete d user=ines $amount=5200; complete b user=bob";
+    let bob = format!("user b assignee=bob -> pay\n{PAY}");
+    let advance = format!(
+        "g\nxor g -> b [= paid > 0], a default\n{CFO} -> m\njob m -> k\n{}\n{bob}",
+        script("k", "paid", "amount", "b")
+    );
+    let family = played(&advance, IDLE, &format!("{first}; {second}"));
+    assert!(family.state().contains("reroute the instance"), "{}", family.state());
+    assert_eq!(after(family, "retry"), STOPPED);
+
+    let top_up = format!(
+        "j\n{}\nxor g -> a [= due > 1000], m default\n{CFO} -> m\njob m -> k\n{}\n{bob}",
+        script("j", "due", "amount - paid", "g"),
+        script("k", "paid", "paid + due", "b")
+    );
+    let second = second.trim_end_matches("; complete b user=bob");
+    let mut family = played(&top_up, IDLE, &format!("{first}; {second}"));
+    let (_, id) = stopped(&family).expect("it has stopped");
+    play(&mut family, &format!("resolve #{id}; complete a user=cfo"));
+    assert_eq!(state(&family), "m");
+    assert_eq!(family.members[0].instance.variables()["due"].to_text(), "200");
+}

@@ -120,3 +120,18 @@ fn a_return_does_not_drop_a_guard_that_only_a_move_has_led_to() {
         assert_eq!(family.state(), "pay");
     }
 }
+
+#[test]
+fn a_waiver_does_not_go_straight_back_with_what_a_return_has_changed() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> a\n{CFO} -> b
+        user b assignee=bob back.resubmit=straight_back -> pay\n{PAY}"
+    );
+    for (change, wanted) in [("", "= b"), (" $amount=9000", "= a")] {
+        let acts = format!(
+            "start by=ines $amount=100; complete d user=ines; reroute to=b {ADMIN}; \
+             return b user=bob to=d{change}; complete d user=ines"
+        );
+        says(&after(&process, &acts), wanted);
+    }
+}

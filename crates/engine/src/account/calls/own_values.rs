@@ -7,7 +7,7 @@ use bpmn::{ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::{DEPTH_MAX, OF_CALLERS, approved, approved_for_call, approved_in_family};
-use crate::account::{called, has_effect, rests};
+use crate::account::{called, pays, rests};
 use crate::ctx::Ctx;
 use crate::data::node_form;
 use crate::event::DebtKind;
@@ -28,21 +28,14 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
         };
         let at = state.branch(branch).path.last().map(|it| it.element);
         let mut names = of_form(ctx);
-        // Other work may use a name for something else, such as the title of a mail. What is entered under a name
-        // that the caller guards by that name is for any work that may pay.
-        let marked = at.and_then(|it| ctx.element(it).extras().pays);
-        let is_work = at.is_some_and(|it| has_effect(ctx.element(it)));
-        let mut entered = rests::changed(state, branch, 0, 0);
-        entered.retain(|it| {
-            !it.was_set()
-                && marked.unwrap_or_else(|| is_work && caller.model.guarded().contains(&*it.name))
-        });
-        names.extend(entered.iter().map(|it| it.name.to_string()));
-        if let Some(at) = at.filter(|_| marked == Some(true)) {
+        // Other work may use the name for something else, such as the title of a mail.
+        if let Some(at) = at.filter(|it| pays(ctx.element(*it))) {
             let around = ctx.model.around(at);
             let own = around.flat_map(|it| &ctx.element(it).extras().inputs);
             let mappings = own.chain(inputs(caller, call.element));
             names.extend(mappings.filter_map(|it| it.target.first().cloned()));
+            let changed = rests::changed(state, branch, 0, 0).into_iter();
+            names.extend(changed.filter(|it| !it.was_set()).map(|it| it.name.to_string()));
         }
         names.retain(differs);
         if names.is_empty() {

@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex, Text};
+use expr::Value;
 
-use super::{Cause, Names, Recount, is_over};
+use super::{Cause, Names, Recount, Retry, entered_at, is_over};
 use crate::account::choices::{self, LeftOut};
 use crate::account::{Entry, Point, calls, can_approve, can_reach, has_effect};
-use crate::back::{Spot, rules_of};
+use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
 use crate::data::{computed, evaluate};
 use crate::element::{self, io_mapping};
 use crate::event::DebtKind;
-use crate::flow::route;
+use crate::flow::route::{self, Choice};
 use crate::instance::Visit;
 use crate::model;
 
@@ -59,7 +60,11 @@ impl Recount<'_, '_> {
         let calls_any = matches!(&source.kind,
             ElementKind::CallActivity(call) if matches!(call.called, Text::Expression(_)));
         if self.is_concerned(visit, node, &cause) || (calls_any && !cause.sources.is_empty()) {
-            self.add(spot, &read, cause);
+            // `autoSkip` leaves out no task that the flow has gone back to.
+            let opens = visit.done.is_some() && self.can_go_back_to(spot);
+            let debt =
+                self.debt(spot, &read, &cause, || opens.then(|| Retry::Restore(Names::new())));
+            self.found.extend(debt);
         }
     }
 
@@ -79,14 +84,43 @@ impl Recount<'_, '_> {
         if other.is_empty() || !as_it_was.is_empty() || self.passed_by.contains(&spot) {
             return;
         }
-        let way = self.follow(spot, &other, recounted);
+        let way = self.follow(spot, &other, recounted.clone());
         let left_out = LeftOut::between(ctx, visit, &self.targets(&choice.flows), &way.ahead);
         if left_out.near().iter().any(|it| self.is_concerned(visit, *it, &cause))
             || self.would_refuse(visit, &way.ahead, &cause)
         {
-            self.add(spot, &read, cause.clone());
+            let debt = self.debt(spot, &read, &cause, || {
+                self.other_lines(spot, &recounted, other, left_out.near())
+            });
+            self.found.extend(debt);
         }
         self.go_on(spot, way, left_out.near(), &cause);
+    }
+
+    /// Judges the conditional boundary events that have not happened at a finished visit.
+    pub(super) fn judge_events(&mut self, spot: Spot, at: u64) {
+        let (ctx, visit) = (self.ctx, spot.visit(self.ctx.state()));
+        for &event in &ctx.element(visit.element).boundary {
+            let read = ctx.model.trigger_of(event).into_iter().flat_map(|it| ctx.model.read_by(it));
+            let read: Names = read.cloned().collect();
+            let Some(cause) = self.count.cause(&read).filter(|_| visit.left > 0) else { continue };
+            let holds = |values: &Variables| {
+                let mut all = ctx.model.trigger_of(event).into_iter();
+                all.any(|it| {
+                    evaluate::value_with(ctx, spot.branch, it, values).ok()
+                        == Some(Value::Bool(true))
+                })
+            };
+            let then = self.history.values_at(at);
+            if holds(&self.count.over(&then)) && !holds(&then) {
+                let left_out =
+                    LeftOut::between(ctx, visit, &[Point::Out(visit.element)], &[Point::In(event)]);
+                if left_out.near().iter().any(|it| self.is_concerned(visit, *it, &cause)) {
+                    let debt = self.debt(spot, &read, &cause, || None);
+                    self.found.extend(debt);
+                }
+            }
+        }
     }
 
     fn targets(&self, flows: &[FlowIndex]) -> Vec<Point> {
@@ -94,7 +128,7 @@ impl Recount<'_, '_> {
     }
 
     /// True for an element that only the engine works on, and that passes one token on.
-    fn is_plain(&self, element: ElementIndex) -> bool {
+    pub(super) fn is_plain(&self, element: ElementIndex) -> bool {
         let source = self.ctx.element(element);
         matches!(source.kind, ElementKind::ExclusiveGateway)
             || (computed::gives(source) && source.outgoing.len() == 1)
@@ -170,13 +204,19 @@ impl Recount<'_, '_> {
         let refuses = |wall| other.iter().all(|it| !can_approve(definition, *it, wall));
         let is_counted = cause.through.iter().any(|it| ctx.model.builds_on(it));
         let mut changed = self.changed_since(since).chain(cause.changed.iter().cloned());
-        if !state.account().has_refusal() && !changed.any(|it| choices::is_guarded(ctx, &it)) {
+        let has_changed = changed.any(|it| choices::is_guarded(ctx, &it));
+        if !state.account().has_refusal() && !has_changed {
             return refuses(None) && (is_counted || calls::has_guards(ctx));
         }
         let later =
             self.standing.iter().map(|it| it.visit(state)).filter(|it| it.gave > visit.gave);
-        let is_guard =
-            |it: &Visit| !it.decided.is_empty() && !rules_of(ctx, it.element).guarded.is_empty();
+        // The file may give a request to somebody else after some rounds.
+        let decides = |it: &Visit| !rules_of(ctx, it.element).guarded.is_empty() || !has_changed;
+        let has_decided = |it: &Visit| {
+            it.decided.iter().any(|vote| Some(&*vote.operator) != state.initiator())
+                && !has_effect(ctx.element(it.element))
+                && decides(it)
+        };
         let may_pay = |it: &Visit| {
             let source = ctx.element(it.element);
             has_effect(source) && source.extras().pays != Some(false)
@@ -186,19 +226,64 @@ impl Recount<'_, '_> {
             !can_reach(definition, other.iter().copied(), Some(visit.element)).iter().any(has_work)
         };
         refuses(None)
-            || (!later.clone().any(is_guard)
+            || (!later.clone().any(has_decided)
                 && (refuses(Some(visit.element)) || (later.clone().any(may_pay) && is_idle())))
     }
 
-    fn add(&mut self, spot: Spot, read: &Names, cause: Cause) {
-        let (state, visit) = (self.ctx.state(), spot.visit(self.ctx.state()));
-        if self.judged.contains(&spot) && !state.is_of_earlier_version(visit) {
-            let names = read.iter().filter(|it| self.count.other.contains_key(*it));
-            self.found.push(Entry {
-                names: names.map(ToString::to_string).collect(),
-                recounted: cause.through.into_iter().collect(),
-                ..Entry::new(DebtKind::Value, state, spot, visit.gave)
-            });
+    fn can_go_back_to(&self, spot: Spot) -> bool {
+        back::way_back_to(self.ctx.state(), spot) == Some(spot)
+    }
+
+    /// The lines that a gateway takes in a retry, unless work on them has gone out before.
+    fn other_lines(
+        &self,
+        spot: Spot,
+        values: &Variables,
+        other: Vec<FlowIndex>,
+        left_out: &[ElementIndex],
+    ) -> Option<Retry> {
+        let (ctx, gateway) = (self.ctx, spot.visit(self.ctx.state()).element);
+        let is_gateway = matches!(
+            ctx.element(gateway).kind,
+            ElementKind::ExclusiveGateway | ElementKind::InclusiveGateway
+        );
+        let has_gone_out =
+            |it: &ElementIndex| ctx.state().visits(*it) > 0 && calls::sends(ctx, *it);
+        // A line back is drawn to do things again.
+        let goes_on = |it: &Point| can_approve(ctx.model.definition(), *it, Some(gateway));
+        let repeats = self.targets(&other).iter().any(goes_on) && left_out.iter().any(has_gone_out);
+        if !is_gateway || !self.can_go_back_to(spot) || repeats {
+            return None;
         }
+        let choice = route::choose(ctx, spot.branch, gateway, values).ok().flatten();
+        let only = || (other.len() == 1).then(|| Choice { inputs: Variables::new(), flows: other });
+        choice.or_else(only).map(Retry::Lines)
+    }
+
+    /// The debt for a choice, if that counts. `retry` is for one that results of undone steps have a part in.
+    fn debt(
+        &self,
+        spot: Spot,
+        read: &Names,
+        cause: &Cause,
+        retry: impl FnOnce() -> Option<Retry>,
+    ) -> Option<Entry> {
+        let (state, visit) = (self.ctx.state(), spot.visit(self.ctx.state()));
+        if !self.judged.contains(&spot) || state.is_of_earlier_version(visit) {
+            return None;
+        }
+        let names = read.iter().filter(|it| self.count.other.contains_key(*it));
+        let from = back::way_back_to(state, spot).map_or(0, |it| entered_at(state, it));
+        let mut done = self.standing.iter().map(|it| it.visit(state)).filter(|it| it.left > from);
+        let retry = match self.count.cause(read).and_then(|it| it.undone_at) {
+            _ if done.any(|it| calls::sends(self.ctx, it.element)) => Retry::Impossible,
+            Some(_) => retry().unwrap_or(Retry::Impossible),
+            None => Retry::Restore(cause.through.clone()),
+        };
+        Some(Entry {
+            names: names.map(ToString::to_string).collect(),
+            retry: Some(retry),
+            ..Entry::new(DebtKind::Value, state, spot, visit.gave)
+        })
     }
 }

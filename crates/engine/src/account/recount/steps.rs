@@ -10,13 +10,14 @@ use expr::Value;
 
 use super::history::History;
 use super::{Cause, Count, Names, Recount, entered_at, is_over};
-use crate::account::{called, calls, handed_in};
+use crate::account::{Point, called, calls, can_approve, handed_in, words};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::{computed, evaluate};
 use crate::element::{self, io_mapping};
-use crate::instance::{Instance, OUTCOME_VARIABLES};
+use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES};
+use crate::is_refusal;
 use crate::model;
 
 impl Recount<'_, '_> {
@@ -35,7 +36,8 @@ impl Recount<'_, '_> {
         let mut read = anew.map_or_else(Names::new, |it| it.read);
         read.extend(read_by(ctx, &source.extras().inputs));
         read.extend(read_by(ctx, &source.extras().outputs));
-        let (cause, sources) = (self.count.cause(&read), self.count.made_of(&read));
+        let (cause, sources) =
+            (self.count.cause(&read), self.count.made_of(read.iter().chain(&self.chosen_by(spot))));
         let results = cause
             .is_some()
             .then(|| [&then, &self.count.over(&then)].map(|values| results_of(ctx, spot, values)));
@@ -70,7 +72,26 @@ impl Recount<'_, '_> {
         let gave = spot.visit(self.ctx.state()).gave;
         let mut values = self.history.values_at(self.end_of(spot));
         values.extend(results.iter().map(|it| (it.clone(), self.history.value_at(it, gave))));
+        if let Some(word) = self.ctx.state().decision_after(spot.branch, spot.index + 1) {
+            let is_hidden =
+                !is_refusal(word) && values.get(DECISION).is_some_and(|it| *it != Value::Null);
+            if !is_hidden {
+                values.insert(DECISION.into(), words::as_read(self.ctx.model, word).into());
+            }
+        }
         values
+    }
+
+    /// The variables by which gateways right before a step have chosen it.
+    fn chosen_by(&self, spot: Spot) -> Names {
+        let (definition, path) =
+            (self.ctx.model.definition(), &self.ctx.state().branch(spot.branch).path);
+        let before = path[..spot.index].iter().rev().take_while(|it| self.is_plain(it.element));
+        let choosing = before.filter(|it| {
+            can_approve(definition, Point::Out(it.element), Some(path[spot.index].element))
+        });
+        let read = choosing.flat_map(|it| &it.decision).flat_map(|it| it.inputs.keys());
+        read.cloned().collect()
     }
 
     fn note_result(&mut self, name: &Arc<str>, sources: Names) {
@@ -213,7 +234,9 @@ fn handed_back(
     let mut back = if call.all_out || stay_local { ended_with.clone() } else { Variables::new() };
     back.extend(evaluate::mappings_over(ctx, ended_with, &call.outputs).unwrap_or_default());
     seen.extend(back.clone());
-    seen.extend(call.own.all_out.then(|| ended_with.clone()).unwrap_or_default());
+    if call.own.all_out {
+        seen.extend(ended_with.clone());
+    }
     seen.extend(evaluate::mappings_over(ctx, ended_with, &call.own.outputs).unwrap_or_default());
     back.retain(|_, _| !stay_local);
     let outputs = &ctx.element(element).extras().outputs;

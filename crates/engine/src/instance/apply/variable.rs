@@ -22,7 +22,7 @@ impl Instance {
                     before.keys().chain(variables.keys().filter(|it| !before.contains_key(*it)));
                 let differs = |name: &&Arc<str>| before.get(*name) != variables.get(*name);
                 let changed: Vec<Arc<str>> = names.filter(differs).cloned().collect();
-                self.enter_change(Holder::Region(replaced.region), &changed);
+                self.enter_change(Holder::Region(replaced.region), &changed, true);
                 self.keep_for_effects(Holder::Region(replaced.region), &changed);
                 self.region_mut(replaced.region).variables.clone_from(variables);
                 self.note_changed(changed);
@@ -44,7 +44,7 @@ impl Instance {
         let differs = |(name, value): &(&Arc<str>, &expr::Value)| held.get(*name) != Some(*value);
         let changed: Vec<Arc<str>> =
             variables.iter().filter(differs).map(|(name, _)| name.clone()).collect();
-        self.enter_change(holder, &changed);
+        self.enter_change(holder, &changed, false);
         self.keep_for_effects(holder, &changed);
         let held = match holder {
             Holder::Region(region) => &mut self.region_mut(region).variables,

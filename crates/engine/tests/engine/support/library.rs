@@ -20,6 +20,8 @@ pub struct Shelf {
     pub next: Option<Arc<engine::Model>>,
     /// The instances of a family, with their models.
     pub family: Vec<(Arc<engine::Model>, engine::Instance)>,
+    /// The process `child`, also before it has an instance.
+    pub child: Option<Arc<engine::Model>>,
     /// The endpoints that bring notices, each with its channel.
     pub channels: Vec<(String, &'static str)>,
 }
@@ -77,7 +79,8 @@ impl Library for Shelf {
 
     fn model(&self, definition: &engine::DefinitionRef) -> Option<Arc<engine::Model>> {
         let member = self.family.iter().find(|(_, it)| it.definition() == definition);
-        member.map(|(model, _)| model.clone()).or(self.next.clone())
+        let child = self.child.clone().filter(|_| &*definition.key == "child");
+        member.map(|(model, _)| model.clone()).or(child).or(self.next.clone())
     }
 
     fn instance(&self, key: engine::Key) -> Option<engine::Instance> {

@@ -1,0 +1,100 @@
+//! The changes of variables that something rests on, with the values before them.
+
+use std::sync::Arc;
+
+use expr::Value;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::Writer;
+use crate::instance::{Holder, Instance, Place};
+
+/// Of a larger value only a digest is kept.
+const KEPT_BYTES_MAX: usize = 512;
+/// How a digest begins.
+const DIGEST: &str = "\0sha256:";
+
+/// Variables of one holder that got new values.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Change {
+    pub(crate) holder: Holder,
+    pub(crate) writer: Option<Writer>,
+    pub(crate) occasion: Occasion,
+    /// What they were before, in the form of [`kept`].
+    pub(crate) before: Vec<(Arc<str>, Option<Value>)>,
+}
+
+/// What a change came with, besides the vote of its writer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Occasion {
+    Other,
+    /// A person has sent it with a return.
+    Return,
+    /// The engine has given variables their earlier values.
+    Undo,
+}
+
+impl Change {
+    pub(crate) fn is_by_person(&self) -> bool {
+        self.occasion == Occasion::Return
+            || self.writer.as_ref().is_some_and(|it| !it.person.is_empty())
+    }
+}
+
+/// The form in which the account keeps a value.
+pub(crate) fn kept(value: &Value) -> Value {
+    if value.size_bytes() <= KEPT_BYTES_MAX {
+        return value.clone();
+    }
+    let digest = Sha256::digest(value.to_json().to_string());
+    let text: String = DIGEST.chars().chain(digest.iter().map(|byte| char::from(*byte))).collect();
+    Value::from(text.as_str())
+}
+
+/// True for a value of which [`kept`] has only the digest.
+pub(crate) fn is_digest(value: &Value) -> bool {
+    matches!(value, Value::String(text) if text.starts_with(DIGEST))
+}
+
+impl Instance {
+    /// True if a person has given a variable its present value.
+    pub(crate) fn was_set_by_person(&self, name: &str) -> bool {
+        self.account.changes.get(&self.changed_at(name)).is_some_and(|it| it.is_by_person())
+    }
+
+    /// Enters the present values of variables that are about to change.
+    pub(in crate::instance) fn enter_change(
+        &mut self,
+        holder: Holder,
+        names: &[Arc<str>],
+        is_undo: bool,
+    ) {
+        let is_seen = match holder {
+            Holder::Region(_) => true,
+            Holder::Branch(branch) => matches!(self.branch(branch).at, Place::Activity(_)),
+        };
+        let (account, held) = (&self.account, self.held_by(holder));
+        if account.began_at == 0 || !is_seen {
+            return;
+        }
+        let before = names.iter().filter_map(|name| {
+            let old = held.and_then(|it| it.get(name));
+            // Nothing rests on a value that came after the last rest.
+            let since = account.rested_at.max(if old.is_some() { account.moved_at } else { 0 });
+            let is_it =
+                |it: &Change| it.holder == holder && it.before.iter().any(|it| it.0 == *name);
+            (since > 0 && !account.changes_since(since).any(is_it))
+                .then(|| (name.clone(), old.map(kept)))
+        });
+        let before: Vec<_> = before.collect();
+        if !before.is_empty() {
+            let occasion = match (is_undo, account.is_returning() && account.writer.is_none()) {
+                (true, _) => Occasion::Undo,
+                (false, true) => Occasion::Return,
+                (false, false) => Occasion::Other,
+            };
+            let change = Change { holder, writer: account.writer.clone(), occasion, before };
+            self.account.changes.insert(self.revision, Arc::new(change));
+        }
+    }
+}
