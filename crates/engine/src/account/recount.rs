@@ -44,7 +44,7 @@ pub(crate) enum Retry {
 struct Cause {
     /// When an undone step first wrote what it is made of.
     undone_at: Option<u64>,
-    /// True unless the step would have been done again, and nobody knows with which result.
+    /// False if the value may just as well be another, for example because its step would have been done again.
     is_certain: bool,
     /// The variables of which an overwritten result was made.
     sources: Names,
@@ -295,14 +295,16 @@ impl<'c, 'a> Recount<'c, 'a> {
         known: Option<(Value, Cause)>,
     ) -> Option<(Value, Cause)> {
         let sources = self.count.results.get(write.name)?.clone();
-        let again = self.makers.get(write.name).and_then(|spot| {
-            let values = self.count.over(&Variables::new());
+        let anew = self.makers.get(write.name).and_then(|spot| {
             let element = spot.visit(self.ctx.state()).element;
-            let anew = computed::anew(self.ctx, spot.branch, element, &values)?;
-            anew.gives.ok().filter(|_| !anew.read.contains(write.name))?.remove(write.name)
+            computed::anew(self.ctx, spot.branch, element, &self.count.over(&Variables::new()))
         });
+        // A constant may be a first value that people are meant to replace.
+        let is_certain = anew.as_ref().is_none_or(|it| !it.read.is_empty());
+        let anew = anew.filter(|it| !it.read.contains(write.name));
+        let again = anew.and_then(|it| it.gives.ok()?.remove(write.name));
         let (before, cause) = known.unwrap_or_else(|| (write.before.clone(), Cause::default()));
-        Some((again.unwrap_or(before), Cause { sources, ..cause }))
+        Some((again.unwrap_or(before), Cause { sources, is_certain, ..cause }))
     }
 
     /// The variables that have changed since a revision.

@@ -351,17 +351,18 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
             readmission: Readmission { kind: BackKind::Return, vote },
         });
     }
-    if let Some(Retry::Lines(choice)) = &entry.retry {
-        ctx.emit(NodeEntered { branch, element, flow: None, at: ctx.now });
-        return route::take(ctx, branch, element, choice.clone());
-    }
-    let Some(plan) = plan else { return enter(ctx, branch, element, is_outdated) };
+    let Some(plan) = plan else { return enter(ctx, branch, element, entry) };
     ctx.emit(NodeEntered { branch, element, flow: None, at: ctx.now });
     ctx.emit(StraightBackPlanned { branch, plan: Box::new(plan) });
     ctx.push(Move::Prepare { branch, element });
 }
 
-fn enter(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, is_outdated: bool) {
+fn enter(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, entry: &Entry) {
+    if let Some(Retry::Lines(choice)) = &entry.retry {
+        ctx.emit(NodeEntered { branch, element, flow: None, at: ctx.now });
+        return route::take(ctx, branch, element, choice.clone());
+    }
+    let is_outdated = entry.kind == DebtKind::Value;
     let is_start = matches!(ctx.element(element).kind, ElementKind::StartEvent(_));
     if is_outdated && is_start {
         // Nobody fills in the form of the start again. What a person has set since stays.

@@ -385,3 +385,16 @@ fn a_retry_takes_no_result_back_and_repeats_no_payment() {
     assert_eq!(state(&family), "m");
     assert_eq!(family.members[0].instance.variables()["due"].to_text(), "200");
 }
+
+#[test]
+fn a_check_of_guarded_data_is_not_overwritten_but_a_first_value_is() {
+    for (check, wanted) in [("amount < 1000", STOPPED), ("false", "pay")] {
+        let caller = format!(
+            "a\n{CFO} -> h\nxor h -> k [= amount > 500], pay default\n{}\nuser z assignee=zed -> x
+            xor x -> pay [= fits], no default\n{NO}\n{PAY}",
+            script("k", "fits", check, "z")
+        );
+        let commands = "complete d user=ines $amount=9000; complete a user=cfo; complete z user=zed $fits=true";
+        assert_eq!(state(&played(&caller, IDLE, commands)), wanted);
+    }
+}

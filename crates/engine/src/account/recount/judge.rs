@@ -193,15 +193,18 @@ impl Recount<'_, '_> {
             || since.is_some_and(|it| self.changed_since(it).any(|it| concerns(&it)))
     }
 
-    /// True if only the result of an undone step has kept the request from a rejected end. Once somebody has refused
-    /// or a guarded value has changed, a line back counts too, and so does an end without the work that has followed.
+    /// True if the request was kept from a rejected end only by the result of an undone step, or by what was written
+    /// over a result of guarded data. For the former, once somebody has refused or a guarded value has changed, a line
+    /// back counts too, and so does an end without the work that has followed.
     fn would_refuse(&self, visit: &Visit, other: &[Point], cause: &Cause) -> bool {
         let (ctx, state, definition) = (self.ctx, self.ctx.state(), self.ctx.model.definition());
-        let Some(since) = cause.undone_at.filter(|_| cause.is_certain) else { return false };
-        if state.account().waived_at(DebtKind::Value, visit.gave).is_some() {
+        if !cause.is_certain || state.account().waived_at(DebtKind::Value, visit.gave).is_some() {
             return false;
         }
         let refuses = |wall| other.iter().all(|it| !can_approve(definition, *it, wall));
+        let Some(since) = cause.undone_at else {
+            return refuses(None) && cause.sources.iter().any(|it| choices::is_guarded(ctx, it));
+        };
         let is_counted = cause.through.iter().any(|it| ctx.model.builds_on(it));
         let mut changed = self.changed_since(since).chain(cause.changed.iter().cloned());
         let has_changed = changed.any(|it| choices::is_guarded(ctx, &it));
