@@ -24,6 +24,7 @@ use crate::library::Pick;
 use crate::model::Model;
 use crate::rejection::Rejection;
 
+pub(crate) use own_values::inputs;
 pub(crate) use results::{
     computes, has_guards, is_named_by_called, is_named_by_callers, keeps, leads_to_payment,
     records_work,

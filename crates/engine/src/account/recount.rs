@@ -72,6 +72,8 @@ struct Count {
     other: BTreeMap<Arc<str>, (Value, Cause)>,
     /// The results of steps, each with the variables that it is made of.
     results: BTreeMap<Arc<str>, Names>,
+    /// The same for the targets of input mappings. People may change these.
+    inputs: BTreeMap<Arc<str>, Names>,
 }
 
 impl Count {
@@ -93,9 +95,19 @@ impl Count {
         self.other.insert(name.clone(), (value, cause));
     }
 
+    /// Notes what the input mappings of an element are made of.
+    fn map_inputs(&mut self, ctx: &Ctx<'_>, element: ElementIndex) {
+        for mapping in calls::inputs(ctx, element) {
+            let sources = self.made_of(ctx.model.read_by_mappings(std::slice::from_ref(mapping)));
+            self.inputs.extend(mapping.target.first().map(|it| (it.as_str().into(), sources)));
+        }
+    }
+
     /// The variables that a result of these is made of.
     fn made_of<'n>(&self, read: impl IntoIterator<Item = &'n Arc<str>>) -> Names {
-        let with_sources = |it| self.results.get(it).into_iter().flatten().chain([it]).cloned();
+        let sources =
+            |it| [&self.results, &self.inputs].into_iter().filter_map(move |all| all.get(it));
+        let with_sources = |it| sources(it).flatten().chain([it]).cloned();
         read.into_iter().flat_map(with_sources).collect()
     }
 }
@@ -188,6 +200,7 @@ impl<'c, 'a> Recount<'c, 'a> {
             match moment {
                 Moment::Enters(spot) if Some(spot) == until => return,
                 Moment::Enters(spot) => {
+                    self.count.map_inputs(self.ctx, spot.visit(state).element);
                     self.enter(spot);
                     self.judge_entry(spot, at);
                 }
@@ -202,11 +215,20 @@ impl<'c, 'a> Recount<'c, 'a> {
                 Moment::Writes(change) => {
                     let by = last.filter(|it| at < self.end_of(*it));
                     for (name, before) in &change.before {
-                        let before = before.clone().unwrap_or(Value::Null);
+                        let before = before.clone().unwrap_or_else(|| self.first_value(name, at));
                         self.write(&Write { at, change, name, before, by }, &undone);
                     }
                 }
             }
+        }
+    }
+
+    /// What a variable counts as before the write that sets it first. A count begins with nothing in it.
+    fn first_value(&self, name: &Arc<str>, at: u64) -> Value {
+        match self.history.value_at(name, at + 1) {
+            Value::Number(_) if self.ctx.model.builds_on(name) => Value::Number(Decimal::ZERO),
+            Value::List(_) if self.ctx.model.builds_on(name) => Value::List(Arc::default()),
+            _ => Value::Null,
         }
     }
 
@@ -266,17 +288,7 @@ impl<'c, 'a> Recount<'c, 'a> {
             known
         } else if is_left_behind(ctx, write, undone) {
             let cause = Cause { undone_at: Some(write.at), is_certain: true, ..Cause::default() };
-            // A count begins with nothing in it.
-            let before = match (&write.before, &now) {
-                (Value::Null, Value::Number(_)) if ctx.model.builds_on(name) => {
-                    Value::Number(Decimal::ZERO)
-                }
-                (Value::Null, Value::List(_)) if ctx.model.builds_on(name) => {
-                    Value::List(Arc::default())
-                }
-                (before, _) => before.clone(),
-            };
-            known.or(Some((before, cause)))
+            known.or(Some((write.before.clone(), cause)))
         } else if write.change.is_by_person() && !is_offered(ctx, name) {
             self.overwritten(write, known)
         } else {
@@ -288,19 +300,30 @@ impl<'c, 'a> Recount<'c, 'a> {
         }
     }
 
+    /// True for a count of decisions.
+    fn is_count(&self, name: &str) -> bool {
+        self.ctx.model.builds_on(name) && self.ctx.model.is_computed_from_result(name)
+    }
+
+    /// What a variable is made of, if it is a result now. A count is one from the beginning.
+    fn sources_of(&self, name: &str) -> Option<Names> {
+        self.count.results.get(name).cloned().or_else(|| self.is_count(name).then(Names::new))
+    }
+
     /// The result that a person has replaced, for the present values.
     fn overwritten(
         &self,
         write: &Write<'_>,
         known: Option<(Value, Cause)>,
     ) -> Option<(Value, Cause)> {
-        let sources = self.count.results.get(write.name)?.clone();
+        let sources = self.sources_of(write.name)?;
         let anew = self.makers.get(write.name).and_then(|spot| {
             let element = spot.visit(self.ctx.state()).element;
             computed::anew(self.ctx, spot.branch, element, &self.count.over(&Variables::new()))
         });
         // A constant may be a first value that people are meant to replace.
-        let is_certain = anew.as_ref().is_none_or(|it| !it.read.is_empty());
+        let is_certain =
+            self.is_count(write.name) || anew.as_ref().is_none_or(|it| !it.read.is_empty());
         let anew = anew.filter(|it| !it.read.contains(write.name));
         let again = anew.and_then(|it| it.gives.ok()?.remove(write.name));
         let (before, cause) = known.unwrap_or_else(|| (write.before.clone(), Cause::default()));

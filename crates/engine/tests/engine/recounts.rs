@@ -398,3 +398,76 @@ fn a_check_of_guarded_data_is_not_overwritten_but_a_first_value_is() {
         assert_eq!(state(&played(&caller, IDLE, commands)), wanted);
     }
 }
+
+/// Ann's task `v`, and a script that counts her approval.
+fn counted_vote(next: &str) -> String {
+    let adds = script("k", "yes", "if decision = \"approve\" then yes + 1 else yes", next);
+    format!("user v who=ann +guarded=amount +onReject=line -> k\n{adds}")
+}
+
+#[test]
+fn a_refusal_is_not_outvoted_by_an_undone_approval_or_by_a_written_count() {
+    let refused = "complete v user=ann decision=reject; complete z user=zed";
+    let returned = "$yes=0; complete v user=ann; return z user=zed to=d; complete d user=ines";
+    for (otherwise, rest, wanted) in
+        [("y", "user y who=yan -> pay", "y"), ("no", NO, "rejected no")]
+    {
+        let caller = format!(
+            "v\n{}\nuser z assignee=zed -> x\nxor x -> pay [= yes >= 1], {otherwise} default\n{rest}\n{PAY}",
+            counted_vote("z")
+        );
+        for before in [returned, "$yes=1"] {
+            let family =
+                played(&caller, IDLE, &format!("complete d user=ines {before}; {refused}"));
+            assert_eq!(state(&family), STOPPED, "{otherwise}: {before}");
+            assert_eq!(after(family, "retry"), wanted, "{before}");
+        }
+        let approved =
+            format!("complete d user=ines {returned}; complete v user=ann; complete z user=zed");
+        assert_eq!(state(&played(&caller, IDLE, &approved)), "pay");
+    }
+}
+
+#[test]
+fn a_result_is_made_of_what_mappings_have_renamed() {
+    let tier = script("k", "t", "if sum > 1000 then 2 else 1", "pe");
+    let mappings = "<zeebe:ioMapping><zeebe:input source='= amount' target='sum'/>\
+                    <zeebe:output source='= t' target='tier'/></zeebe:ioMapping></extensionElements>";
+    let inner = format!("start ps -> k\n{tier}\nend pe");
+    for step in [
+        format!("sub c -> z {{\n<extensionElements>{mappings}\n{inner}\n}}"),
+        format!(
+            "<callActivity id='c'><extensionElements><zeebe:calledElement processId='child'/>{mappings}\
+             </callActivity>\nflow c -> z"
+        ),
+    ] {
+        let caller = format!(
+            "c\n{step}\nuser z assignee=zed -> g\nxor g -> a [= tier = 2], pay default\n{CFO} -> pay\n{PAY}"
+        );
+        let commands = "complete d user=ines $amount=9000; complete z user=zed $tier=1";
+        assert_eq!(after(played(&caller, &inner, commands), "retry"), "a", "{step}");
+    }
+}
+
+#[test]
+fn a_voter_does_not_raise_the_count_that_their_own_task_adds_to() {
+    let adds = "if decision = \"approve\" then yes + 1 else yes";
+    let [first, second] = [("u", "cy"), ("v", "ann")].map(|(id, user)| {
+        let rules =
+            format!("<quorate:approval><quorate:participant users='{user}'/></quorate:approval>");
+        mapped(&format!("userTask id='{id}'"), &rules, adds, "yes")
+    });
+    let caller = format!(
+        "u\n{first}\nflow u -> v\n{second}\nflow v -> x\nxor x -> pay [= yes >= 2], no default\n{NO}\n{PAY}"
+    );
+    for (sent, word, wanted) in [
+        (" $yes=1", "reject", STOPPED),
+        (" $yes=0", "reject", "rejected no"),
+        (" $yes=0", "approve", "pay"),
+    ] {
+        let commands = format!(
+            "complete d user=ines $yes=0; complete u user=cy{sent}; complete v user=ann decision={word}"
+        );
+        assert_eq!(state(&played(&caller, IDLE, &commands)), wanted, "{sent} {word}");
+    }
+}

@@ -103,7 +103,11 @@ fn is_local_around(ctx: &Ctx<'_>, at: ElementIndex, name: &str) -> bool {
     around.flat_map(|it| model::locals(ctx.element(it))).any(|it| it == name)
 }
 
-fn inputs<'a>(ctx: &Ctx<'a>, element: ElementIndex) -> impl Iterator<Item = &'a Mapping> {
+/// The input mappings of an element, with those of its call.
+pub(crate) fn inputs<'a>(
+    ctx: &Ctx<'a>,
+    element: ElementIndex,
+) -> impl Iterator<Item = &'a Mapping> {
     let source = ctx.element(element);
     let of_call = match &source.kind {
         ElementKind::CallActivity(call) => Some(call.own.inputs.iter().chain(&call.inputs)),

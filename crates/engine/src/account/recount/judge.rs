@@ -15,7 +15,7 @@ use crate::element::{self, io_mapping};
 use crate::event::DebtKind;
 use crate::flow::route::{self, Choice};
 use crate::instance::Visit;
-use crate::model;
+use crate::{is_refusal, model};
 
 /// Where other lines lead, as far as scripts and exclusive gateways decide that.
 struct OtherWay {
@@ -180,21 +180,41 @@ impl Recount<'_, '_> {
     }
 
     /// True if a node guards what an overwritten result was made of, or what has changed since both an undone
-    /// result and the node's last opening. A waiver is for the values of its time.
+    /// result and the node's last opening. Anybody is concerned whom an outvoted refusal would have led to. A waiver is for the values of its time.
     fn is_concerned(&self, visit: &Visit, node: ElementIndex, cause: &Cause) -> bool {
         let account = self.ctx.state().account();
         let concerns = |name: &Arc<str>| choices::concerns(self.ctx, node, name, false);
         if let Some(at) = account.waived_at(DebtKind::Value, visit.gave) {
             return self.changed_since(at).any(|it| concerns(&it));
         }
+        let decides = matches!(
+            self.ctx.element(node).kind,
+            ElementKind::UserTask(_) | ElementKind::CallActivity(_)
+        );
         let opened = account.opening(node).map(|it| it.at).filter(|it| *it < visit.gave);
         let since = cause.undone_at.map(|it| it.max(opened.unwrap_or(0)));
         cause.sources.iter().chain(&cause.changed).any(concerns)
             || since.is_some_and(|it| self.changed_since(it).any(|it| concerns(&it)))
+            || (decides && self.outvotes(visit, cause))
+    }
+
+    /// True if what was computed of decisions differs, and somebody has refused on the way that stands.
+    fn outvotes(&self, choice: &Visit, cause: &Cause) -> bool {
+        let (ctx, since) = (self.ctx, cause.undone_at.unwrap_or(0));
+        let refuses = |it: &Visit| ctx.state().decision_at(it).is_some_and(is_refusal);
+        // Somebody may be meant to overrule a refusal by setting its flag.
+        let is_of_votes = |it: &Arc<str>| {
+            self.is_count(it)
+                || (cause.undone_at.is_some() && ctx.model.is_computed_from_result(it))
+        };
+        let mut visits = self.standing.iter().map(|it| it.visit(ctx.state()));
+        cause.is_certain
+            && cause.through.iter().any(is_of_votes)
+            && visits.any(|it| (since..=choice.gave).contains(&it.gave) && refuses(it))
     }
 
     /// True if the request was kept from a rejected end only by the result of an undone step, or by what was written
-    /// over a result of guarded data. For the former, once somebody has refused or a guarded value has changed, a line
+    /// over a result of guarded data or over a count. For the former, once somebody has refused or a guarded value has changed, a line
     /// back counts too, and so does an end without the work that has followed.
     fn would_refuse(&self, visit: &Visit, other: &[Point], cause: &Cause) -> bool {
         let (ctx, state, definition) = (self.ctx, self.ctx.state(), self.ctx.model.definition());
@@ -203,7 +223,8 @@ impl Recount<'_, '_> {
         }
         let refuses = |wall| other.iter().all(|it| !can_approve(definition, *it, wall));
         let Some(since) = cause.undone_at else {
-            return refuses(None) && cause.sources.iter().any(|it| choices::is_guarded(ctx, it));
+            let is_guarded = cause.sources.iter().any(|it| choices::is_guarded(ctx, it));
+            return refuses(None) && (is_guarded || self.outvotes(visit, cause));
         };
         let is_counted = cause.through.iter().any(|it| ctx.model.builds_on(it));
         let mut changed = self.changed_since(since).chain(cause.changed.iter().cloned());

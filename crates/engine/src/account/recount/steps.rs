@@ -9,12 +9,13 @@ use bpmn::{CallActivity, ElementKind, Mapping};
 use expr::Value;
 
 use super::history::History;
-use super::{Cause, Count, Names, Recount, entered_at, is_over};
+use super::{Cause, Count, Names, Recount, entered_at, is_offered, is_over};
 use crate::account::{Point, called, calls, can_approve, handed_in, words};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::{computed, evaluate};
+use crate::data::computed;
+use crate::data::evaluate::{self, DECISIONS};
 use crate::element::{self, io_mapping};
 use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES};
 use crate::is_refusal;
@@ -42,15 +43,47 @@ impl Recount<'_, '_> {
             .is_some()
             .then(|| [&then, &self.count.over(&then)].map(|values| results_of(ctx, spot, values)));
         for name in &names {
-            let is_copy = |it: &Mapping| {
-                it.target == [&**name] && read.iter().any(|read| ctx.model.copies(it, read))
+            // A mapping that only hands on what somebody has entered computes nothing.
+            let is_entered = |it: &Mapping| {
+                let is_copy = |read: &Arc<str>| {
+                    ctx.model.copies(it, read) && !self.count.results.contains_key(read)
+                };
+                it.target == [&**name] && read.iter().any(is_copy)
             };
             let is_entered =
-                !computed::gives(source) && source.extras().outputs.iter().any(is_copy);
+                !computed::gives(source) && source.extras().outputs.iter().any(is_entered);
+            let is_own = |it: &Arc<str>| it == name || [DECISION, DECISIONS].contains(&&**it);
+            if visit.done.is_some()
+                && read.contains(name)
+                && read.iter().all(is_own)
+                && self.was_sent(spot, name, &then)
+            {
+                continue;
+            }
             self.note_result(name, if is_entered { Names::new() } else { sources.clone() });
             self.makers.insert(name.clone(), spot);
             self.replace(spot, name, results.as_ref().zip(cause.clone()));
         }
+    }
+
+    /// The mapping of a task makes a variable of itself and of decisions alone. If that does not explain its value, a
+    /// person has sent another one. True if this has overwritten a result.
+    fn was_sent(&mut self, spot: Spot, name: &Arc<str>, then: &Variables) -> bool {
+        let result = |values: &Variables| results_of(self.ctx, spot, values).remove(name);
+        let after = self.history.value_at(name, self.end_of(spot));
+        if result(then).is_none_or(|it| it == after || it == Value::Null)
+            || is_offered(self.ctx, name)
+        {
+            return false;
+        }
+        let (Some(sources), Some(value)) = (self.sources_of(name), result(&self.count.over(then)))
+        else {
+            return false;
+        };
+        let cause = self.count.cause([name]).unwrap_or_default();
+        let is_certain = self.ctx.model.is_computed_from_result(name);
+        self.count.set(name, value, Cause { sources, is_certain, ..cause });
+        true
     }
 
     /// False for a step that is open, skipped, ended by an event, or passed by.
@@ -123,7 +156,9 @@ impl Recount<'_, '_> {
             let there = names.iter().flat_map(|it| calls::handed(ctx.model, element, it));
             there.map(Arc::from).chain(names.iter().cloned()).collect()
         };
-        let mut count = Count::default();
+        let mut around = self.count.clone();
+        around.map_inputs(ctx, element);
+        let mut count = Count { inputs: around.inputs, ..Count::default() };
         for (name, sources) in &self.count.results {
             let names = calls::handed(ctx.model, element, name).into_iter();
             count.results.extend(names.map(|it| (it.into(), renamed(sources))));

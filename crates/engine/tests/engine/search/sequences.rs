@@ -166,3 +166,17 @@ fn a_call_that_was_returned_into_hands_back_the_value_that_it_first_had() {
          [2] deliver news to the caller",
     );
 }
+
+#[test]
+fn a_move_past_a_call_waives_what_was_approved_there_after_it_was_broken_off() {
+    leads_to(
+        &["pay"],
+        "call, guarded",
+        "start by=ines $amount=100
+         complete a user=ann decision=approve
+         deliver the start of called
+         withdraw user=ines reason=search
+         [2] complete b user=bob decision=approve $amount=900
+         correct pay reopen user=root groups=admin reason=search",
+    );
+}
