@@ -213,45 +213,40 @@ impl Recount<'_, '_> {
             && visits.any(|it| (since..=choice.gave).contains(&it.gave) && refuses(it))
     }
 
-    /// True if the request was kept from a rejected end only by the result of an undone step, or by what was written
-    /// over a result of guarded data or over a count. For the former, once somebody has refused or a guarded value has changed, a line
-    /// back counts too, and so does an end without the work that has followed.
+    /// True if the other way refuses the request. A line back, or an end without the work that has followed, is also
+    /// how a file limits its rounds. So those count only if a refusal was outvoted, or a guard has missed a change.
     fn would_refuse(&self, visit: &Visit, other: &[Point], cause: &Cause) -> bool {
         let (ctx, state, definition) = (self.ctx, self.ctx.state(), self.ctx.model.definition());
         if !cause.is_certain || state.account().waived_at(DebtKind::Value, visit.gave).is_some() {
             return false;
         }
         let refuses = |wall| other.iter().all(|it| !can_approve(definition, *it, wall));
-        let Some(since) = cause.undone_at else {
-            let is_guarded = cause.sources.iter().any(|it| choices::is_guarded(ctx, it));
-            return refuses(None) && (is_guarded || self.outvotes(visit, cause));
-        };
-        let is_counted = cause.through.iter().any(|it| ctx.model.builds_on(it));
-        let mut changed = self.changed_since(since).chain(cause.changed.iter().cloned());
-        let has_changed = changed.any(|it| choices::is_guarded(ctx, &it));
-        if !state.account().has_refusal() && !has_changed {
-            return refuses(None) && (is_counted || calls::has_guards(ctx));
+        let is_guarded = |it: &Arc<str>| choices::is_guarded(ctx, it);
+        if refuses(None) {
+            let is_counted = || cause.through.iter().any(|it| ctx.model.builds_on(it));
+            let may_matter =
+                || is_counted() || state.account().has_refusal() || calls::has_guards(ctx);
+            return (cause.undone_at.is_some() && may_matter())
+                || cause.sources.iter().any(is_guarded)
+                || self.outvotes(visit, cause);
         }
         let later =
             self.standing.iter().map(|it| it.visit(state)).filter(|it| it.gave > visit.gave);
-        // The file may give a request to somebody else after some rounds.
-        let decides = |it: &Visit| !rules_of(ctx, it.element).guarded.is_empty() || !has_changed;
-        let has_decided = |it: &Visit| {
-            it.decided.iter().any(|vote| Some(&*vote.operator) != state.initiator())
-                && !has_effect(ctx.element(it.element))
-                && decides(it)
-        };
+        let is_guard =
+            |it: &Visit| !it.decided.is_empty() && !rules_of(ctx, it.element).guarded.is_empty();
+        let changed = cause.undone_at.into_iter().flat_map(|it| self.changed_since(it));
+        let is_missed = changed.chain(cause.changed.iter().cloned()).any(|it| is_guarded(&it))
+            && !later.clone().any(is_guard);
         let may_pay = |it: &Visit| {
             let source = ctx.element(it.element);
             has_effect(source) && source.extras().pays != Some(false)
         };
-        let has_work = |at: &Point| has_effect(ctx.element(at.element()));
         let is_idle = || {
-            !can_reach(definition, other.iter().copied(), Some(visit.element)).iter().any(has_work)
+            let ahead = can_reach(definition, other.iter().copied(), Some(visit.element));
+            !ahead.iter().any(|it| has_effect(ctx.element(it.element())))
         };
-        refuses(None)
-            || (!later.clone().any(has_decided)
-                && (refuses(Some(visit.element)) || (later.clone().any(may_pay) && is_idle())))
+        (is_missed || self.outvotes(visit, cause))
+            && (refuses(Some(visit.element)) || (later.clone().any(may_pay) && is_idle()))
     }
 
     fn can_go_back_to(&self, spot: Spot) -> bool {
