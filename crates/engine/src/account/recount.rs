@@ -321,12 +321,11 @@ impl<'c, 'a> Recount<'c, 'a> {
             let element = spot.visit(self.ctx.state()).element;
             computed::anew(self.ctx, spot.branch, element, &self.count.over(&Variables::new()))
         });
-        // A constant may be a first value that people are meant to replace.
-        let is_certain =
-            self.is_count(write.name) || anew.as_ref().is_none_or(|it| !it.read.is_empty());
         let anew = anew.filter(|it| !it.read.contains(write.name));
         let again = anew.and_then(|it| it.gives.ok()?.remove(write.name));
         let (before, cause) = known.unwrap_or_else(|| (write.before.clone(), Cause::default()));
+        // Any other result may be a proposal that people are meant to replace.
+        let is_certain = self.is_count(write.name);
         Some((again.unwrap_or(before), Cause { sources, is_certain, ..cause }))
     }
 

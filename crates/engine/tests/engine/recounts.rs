@@ -387,15 +387,15 @@ fn a_retry_takes_no_result_back_and_repeats_no_payment() {
 }
 
 #[test]
-fn a_check_of_guarded_data_is_not_overwritten_but_a_first_value_is() {
-    for (check, wanted) in [("amount < 1000", STOPPED), ("false", "pay")] {
+fn a_person_replaces_a_proposed_result_that_would_refuse_the_request() {
+    for check in ["amount < 1000", "false"] {
         let caller = format!(
             "a\n{CFO} -> h\nxor h -> k [= amount > 500], pay default\n{}\nuser z assignee=zed -> x
             xor x -> pay [= fits], no default\n{NO}\n{PAY}",
             script("k", "fits", check, "z")
         );
         let commands = "complete d user=ines $amount=9000; complete a user=cfo; complete z user=zed $fits=true";
-        assert_eq!(state(&played(&caller, IDLE, commands)), wanted);
+        assert_eq!(state(&played(&caller, IDLE, commands)), "pay");
     }
 }
 

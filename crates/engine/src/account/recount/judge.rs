@@ -221,22 +221,20 @@ impl Recount<'_, '_> {
             return false;
         }
         let refuses = |wall| other.iter().all(|it| !can_approve(definition, *it, wall));
-        let is_guarded = |it: &Arc<str>| choices::is_guarded(ctx, it);
         if refuses(None) {
             let is_counted = || cause.through.iter().any(|it| ctx.model.builds_on(it));
             let may_matter =
                 || is_counted() || state.account().has_refusal() || calls::has_guards(ctx);
-            return (cause.undone_at.is_some() && may_matter())
-                || cause.sources.iter().any(is_guarded)
-                || self.outvotes(visit, cause);
+            return (cause.undone_at.is_some() && may_matter()) || self.outvotes(visit, cause);
         }
         let later =
             self.standing.iter().map(|it| it.visit(state)).filter(|it| it.gave > visit.gave);
         let is_guard =
             |it: &Visit| !it.decided.is_empty() && !rules_of(ctx, it.element).guarded.is_empty();
         let changed = cause.undone_at.into_iter().flat_map(|it| self.changed_since(it));
-        let is_missed = changed.chain(cause.changed.iter().cloned()).any(|it| is_guarded(&it))
-            && !later.clone().any(is_guard);
+        let is_missed =
+            changed.chain(cause.changed.iter().cloned()).any(|it| choices::is_guarded(ctx, &it))
+                && !later.clone().any(is_guard);
         let may_pay = |it: &Visit| {
             let source = ctx.element(it.element);
             has_effect(source) && source.extras().pays != Some(false)
