@@ -78,7 +78,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
             ..Entry::new(DebtKind::Value, ctx.state(), spot, calls::OF_CALLERS)
         });
     }
-    let is_payment = pays(ctx.element(element));
+    let is_payment = calls::leads_to_payment(ctx, element);
     if is_payment {
         let mut beside = refusals::beside(ctx, branch);
         beside.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));

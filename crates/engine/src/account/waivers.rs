@@ -44,10 +44,15 @@ fn outgrown_by(ctx: &Ctx<'_>, counts: impl Fn(ElementIndex, &str) -> bool) -> Ve
         let since = state.account().waived_at(DebtKind::Value, at).unwrap_or(at);
         let changed = rests::changed(state, Instance::ROOT_BRANCH, since, 0).into_iter();
         let names = changed.filter(rests::Changed::was_set).map(|it| it.name);
-        let names = names.filter(|it| counts(node, it) && choices::concerns(ctx, node, it, false));
+        let names = names.filter(|it| counts(node, it) && is_at_stake(ctx, node, it));
         (node, names.collect::<Vec<_>>())
     });
     found.filter(|it| !it.1.is_empty()).collect()
+}
+
+/// True if a node guards a variable, or anything that the file makes of it.
+fn is_at_stake(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    ctx.model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false))
 }
 
 /// The debts for what a script, a mapping or a called process has changed behind such a node.
@@ -112,7 +117,7 @@ fn guarded_in_callers(ctx: &Ctx<'_>) -> BTreeMap<String, String> {
         for (node, _) in caller.state().account().passed_over() {
             if is_behind(caller, &[Point::In(call.element)], node) {
                 let names = caller.state().variables_seen(call.branch).into_keys();
-                let names = names.filter(|it| choices::concerns(caller, node, it, false));
+                let names = names.filter(|it| is_at_stake(caller, node, it));
                 all.extend(names.map(|it| (it.to_string(), caller.element(node).id.clone())));
             }
         }

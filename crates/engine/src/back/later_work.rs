@@ -5,7 +5,8 @@ use bpmn::{Element, ElementKind, ServiceTask, Throw};
 use super::target::Spot;
 use super::{event_branches, leave, moved, passed_joins, reopen_around, set_aside, straight_back};
 use crate::NodeSide;
-use crate::account::called;
+use crate::account::{called, has_effect};
+use crate::approval::is_approval;
 use crate::ctx::Ctx;
 use crate::element::handler::{self, Phase};
 use crate::event::{Automatic, Done};
@@ -29,7 +30,11 @@ pub(super) fn why_not(ctx: &Ctx<'_>, spot: Spot, reading_counts: bool) -> Option
 
 /// A reason among the later visits of the same branch.
 fn since(ctx: &Ctx<'_>, spot: Spot, reading_counts: bool) -> Option<String> {
-    let state = ctx.state();
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let has_paid = visit.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()));
+    if has_paid && has_effect(ctx.element(visit.element)) {
+        return Some(format!("{} has paid", ctx.element(visit.element).id));
+    }
     if handlers_ran_behind(ctx, spot) {
         let own = ctx.element(spot.visit(state).element);
         return Some(format!("an event handler of {} has run since", own.id));

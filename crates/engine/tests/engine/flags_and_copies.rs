@@ -462,3 +462,31 @@ fn a_called_process_does_not_pay_what_it_has_set_under_a_name_that_it_did_not_ge
         assert_eq!(family.members[1].instance.incidents().len(), usize::from(stops));
     }
 }
+
+#[test]
+fn a_call_that_pays_does_not_go_out_before_the_line_that_reads_a_refusal() {
+    let caller = "start s -> a\nuser a assignee=ann -> c\nCALL\nflow c -> x
+        xor x -> no [= decisions.a = \"reject\"], e default\nend e\nend no rejected";
+    for (called, word, stops) in [
+        ("start s -> pay\njob pay pays=true -> e\nend e", "reject", true),
+        ("start s -> pay\njob pay pays=true -> e\nend e", "approve", false),
+        ("start s -> mail\njob mail -> e\nend e", "reject", false),
+    ] {
+        let mut family = Family::start(caller, called);
+        family.members[0].may_stop = true;
+        family.caller(&format!("complete a user=ann decision={word}"));
+        assert_eq!(family.state().contains("the refusal of ann"), stops, "{called}: {word}");
+        assert_eq!(family.members.len(), if stops { 1 } else { 2 });
+    }
+}
+
+#[test]
+fn a_cashier_does_not_retract_a_payment() {
+    for (mark, wanted) in [(" quorate:pays='true'", "! RETRACT_NOT_POSSIBLE"), ("", "= p")] {
+        let process = format!(
+            "start s -> p\n<userTask id='p' quorate:assignee='cy'{mark}/>\nflow p -> b\nuser b -> e\nend e"
+        );
+        let acts = "start; complete p user=cy; retract p user=cy";
+        says(&crate::owed_people::after(&process, acts), wanted);
+    }
+}

@@ -135,3 +135,17 @@ fn a_waiver_does_not_go_straight_back_with_what_a_return_has_changed() {
         says(&after(&process, &acts), wanted);
     }
 }
+
+#[test]
+fn a_waiver_is_for_the_sources_of_a_guarded_value_too() {
+    let process = format!(
+        "start s -> k\n{}\nflow k -> a\nuser a who=cfo +guarded=total -> b\nuser b assignee=bob -> pay\n{PAY}",
+        crate::computed_values::computes("k", "total", "sum(items)")
+    );
+    for (change, wanted) in [("$note=1", "= pay"), ("$items=[100,9000]", "FIELD_NOT_ALLOWED")] {
+        let acts = format!(
+            "start $items=[100] $note=0; reroute to=b {ADMIN}; complete b user=bob {change}"
+        );
+        says(&after(&process, &acts), wanted);
+    }
+}
