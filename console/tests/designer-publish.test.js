@@ -80,6 +80,8 @@ test('an owner asks, another person rejects and then agrees, and the starter rea
   await choose(ada, 'Editors: groups', 'clerks');
   await isAccessible(ada);
   await button(ada, 'Save').click();
+  // Nothing behind the dialog takes text.
+  await ada.getByRole('dialog').waitFor({ state: 'detached' });
   await ada.getByLabel('Note, shown to initiators').fill('Book the train yourself.');
   await button(ada, 'Request approval').click();
   await button(ada, 'Withdraw').click();
