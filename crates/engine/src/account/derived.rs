@@ -18,7 +18,7 @@ use expr::Value;
 
 use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
-use super::{Entry, calls, rests, times};
+use super::{Entry, calls, rests, times, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -307,9 +307,7 @@ impl<'w, 'a> Walk<'w, 'a> {
     /// Sets the results of a visit, and judges its approvals and its lines. Its local variables have hidden these.
     fn leave(&mut self, step: Step<'_>, hidden: Vec<Made>) -> Vec<Made> {
         let (state, Step { spot, visit, .. }) = (self.ctx.state(), step);
-        let branch = state.branch(spot.branch);
-        let is_over = spot.index + 1 < branch.path.len() || branch.at.is_over();
-        let is_over = is_over || visit.left > 0 || visit.decision.is_some() || visit.done.is_some();
+        let is_over = way::is_over(state, spot) || visit.done.is_some();
         let made = if is_over { self.results(step) } else { Vec::new() };
         self.values.forget_replaced(state, step.at);
         self.values.set(hidden);

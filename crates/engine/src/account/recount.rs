@@ -16,6 +16,7 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::{Decimal, Value};
 
 use self::history::History;
+use super::way::is_over;
 use super::{Entry, Point, called, calls, choices, derived, rests, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
@@ -380,12 +381,4 @@ fn entered_at(state: &Instance, spot: Spot) -> u64 {
     let opened = state.account().opening(visit.element).map(|it| it.at).filter(|it| *it > at);
     let inside = state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1.gave);
     inside.chain(opened).fold(visit.gave, u64::min)
-}
-
-fn is_over(state: &Instance, spot: Spot) -> bool {
-    let (branch, visit) = (state.branch(spot.branch), spot.visit(state));
-    spot.index + 1 < branch.path.len()
-        || branch.at.is_over()
-        || visit.left > 0
-        || visit.decision.is_some()
 }

@@ -69,6 +69,15 @@ pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<Loca
     found
 }
 
+/// True if the work of a visit is over, and its token has gone on or chosen its lines.
+pub(super) fn is_over(state: &Instance, spot: Spot) -> bool {
+    let (branch, visit) = (state.branch(spot.branch), spot.visit(state));
+    spot.index + 1 < branch.path.len()
+        || branch.at.is_over()
+        || visit.left > 0
+        || visit.decision.is_some()
+}
+
 /// A place on the way of a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Point {

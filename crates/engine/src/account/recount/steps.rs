@@ -26,7 +26,7 @@ impl Recount<'_, '_> {
         let (ctx, visit) = (self.ctx, spot.visit(self.ctx.state()));
         let source = ctx.element(visit.element);
         if let ElementKind::CallActivity(call) = &source.kind {
-            return self.take_back(spot, call);
+            return self.compute_call(spot, call);
         }
         let names = Names::from_iter(model::results(source).map(Arc::from));
         if names.is_empty() || !self.has_run(spot) {
@@ -194,7 +194,7 @@ impl Recount<'_, '_> {
     }
 
     /// Walks the way of a called instance, and takes what its call hands back.
-    fn take_back(&mut self, spot: Spot, call: &CallActivity) {
+    fn compute_call(&mut self, spot: Spot, call: &CallActivity) {
         let (ctx, visit) = (self.ctx, spot.visit(self.ctx.state()));
         let Some(child) = visit.called.last().filter(|_| self.has_run(spot)) else { return };
         let walk = |there: &Ctx<'_>| {
