@@ -139,17 +139,24 @@ struct Recount<'c, 'a> {
 /// The choices on the way to a branch, or anywhere, that only such a value has let the request pass.
 pub(super) fn unearned(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
-    let computes = || {
-        ctx.model.has_calls()
-            || definition.elements.iter().any(|it| model::results(it).next().is_some())
-    };
-    if state.parent().is_none() && !(state.account().has_changes() && computes()) {
+    if state.parent().is_none() && !may_differ(ctx) {
         return Vec::new();
     }
     let mut recount = Recount::new(ctx, from_callers(ctx));
     recount.judged = way::current(definition, state, to);
     recount.run(None);
     recount.found
+}
+
+/// False if no result can have been left behind or overwritten, here or in a called instance.
+fn may_differ(ctx: &Ctx<'_>) -> bool {
+    let (account, elements) = (ctx.state().account(), &ctx.model.definition().elements);
+    let is_result = |name: &str| elements.iter().flat_map(model::results).any(|it| it == name);
+    account.changes_since(0).any(|change| {
+        ctx.model.has_calls()
+            || ((account.cut_at() > 0 || change.is_by_person())
+                && change.before.iter().any(|it| is_result(&it.0)))
+    })
 }
 
 /// The values with which the flow begins again at a visit, so that the choice of a debt gets what was computed.
