@@ -11,7 +11,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
 
 use super::words::{EVERY, is_approval};
-use super::{Entry, Point, called, can_approve, handed_in, locals, refusals, rests, way};
+use super::{Entry, Point, called, can_approve, handed_in, locals, refusals, rests, waivers, way};
 use crate::back::{self, rules_of};
 use crate::command::{Command, DefinitionRef, Variables};
 use crate::ctx::Ctx;
@@ -461,5 +461,7 @@ fn approved_at(
             names.extend(guarded.map(ToString::to_string));
         }
     }
+    let waived = waivers::resting_on(ctx, to, &seen, is_by_submit).into_iter();
+    names.extend(waived.filter(|it| counts(it.1)).map(|it| it.0));
     names
 }

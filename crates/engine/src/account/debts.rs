@@ -3,8 +3,8 @@
 
 use bpmn::{Approval, Mode, ReturnStrategy, Threshold};
 
-use super::Entry;
 use super::words::{self, is_approval};
+use super::{Entry, waivers};
 use crate::RETURN;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -16,7 +16,7 @@ use crate::key::LocalId;
 pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let mut add = |kind, id, people, names| {
-        if state.account().waived_at(kind, id).is_none() {
+        if !waivers::covers(ctx, kind, id) {
             found.push(Entry { people, names, ..Entry::new(kind, state, spot, id) });
         }
     };

@@ -9,7 +9,9 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Timer, Trigger};
 
 use super::words::is_approval;
-use super::{Entry, Point, called, calls, choices, has_effect, pays, refusals, rests, way};
+use super::{
+    Entry, Point, called, calls, choices, has_effect, pays, refusals, rests, waivers, way,
+};
 use crate::REJECT;
 use crate::approval::{self, vote};
 use crate::back::{Spot, rules_of};
@@ -205,8 +207,8 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
 /// the event decides in their place.
 pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let state = ctx.state();
-    let found = interrupted(ctx, spot)
-        .filter(|it| state.account().waived_at(DebtKind::Decision, it.at).is_none());
+    let found =
+        interrupted(ctx, spot).filter(|it| !waivers::covers(ctx, DebtKind::Decision, it.at));
     let Some(found) = found else { return Vec::new() };
     let since = way.iter().map(|it| it.visit(state)).filter(|it| it.gave > found.at);
     if since.clone().any(|it| has_approved(ctx, it)) {

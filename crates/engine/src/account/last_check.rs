@@ -12,23 +12,21 @@ use super::{
     Entry, Point, called, calls, can_approve, debts, elsewhere, interrupted, locals, open_work,
     pays, recount, refusals, rests, tokens, waivers, way,
 };
-use crate::back::Spot;
+use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::data::fields::put_off::failed_put_off;
-
 use crate::event::{DebtKind, IncidentCode};
 use crate::instance::{Instance, Measure};
 use crate::key::LocalId;
 
 /// All that the account lacks on the way to a branch, or anywhere.
 pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
-    let recounted = recount::unearned(ctx, to);
+    let mut found = recount::unearned(ctx, to);
+    found.extend(waivers::outdated(ctx, to));
     if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
-        return recounted;
+        return found;
     }
-    let mut found: Vec<Entry> =
-        refusals::standing(ctx, to).into_iter().map(|it| it.entry).collect();
-    found.extend(recounted);
+    found.splice(..0, refusals::standing(ctx, to).into_iter().map(|it| it.entry));
     found.extend(rests::outdated(ctx, to));
     let way = way::current(ctx.model.definition(), ctx.state(), to);
     for &spot in &way {
@@ -36,7 +34,6 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         found.extend(interrupted::owed(ctx, spot, &way));
         found.extend(called::kept_there(ctx, spot));
     }
-    found.extend(waivers::changed_by_steps(ctx));
     found.extend(waivers::dropped_detour(ctx));
     found.extend(failed_checks(ctx));
     found
@@ -46,8 +43,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
 fn failed_checks(ctx: &Ctx<'_>) -> Option<Entry> {
     let (state, start) = (ctx.state(), Spot { branch: Instance::ROOT_BRANCH, index: 0 });
     let submit = state.account().submitted_at();
-    if submit == 0 || ctx.is_preview || state.account().waived_at(DebtKind::Check, submit).is_some()
-    {
+    if submit == 0 || ctx.is_preview || waivers::covers(ctx, DebtKind::Check, submit) {
         return None;
     }
     let names: Vec<String> =
@@ -133,9 +129,9 @@ pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
 /// The open work that may go out with values that this step has changed.
 fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
     let state = ctx.state();
-    if !(rests::may_be_outdated(ctx) || state.parent().is_some())
-        || state.changed_since(before.revision()).next().is_none()
-        || (state.parent().is_none() && rests::outdated(ctx, None).is_empty())
+    let has_waiver = state.account().passed_over().next().is_some();
+    if state.changed_since(before.revision()).next().is_none()
+        || (state.parent().is_none() && !has_waiver && rests::outdated(ctx, None).is_empty())
     {
         return Vec::new();
     }
@@ -158,12 +154,33 @@ fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
     const TOLD_MAX: usize = 10;
     let told: Vec<String> = missing.iter().take(TOLD_MAX).map(|it| it.told(ctx)).collect();
     let oldest = missing.iter().min_by_key(|it| it.spot.visit(ctx.state()).gave)?;
-    let way_out = match oldest.can_be_asked_again(ctx) {
-        true => "retry this incident to ask again, or skip it",
-        false if oldest.kind == DebtKind::Value && oldest.retry.is_none() => {
+    Some(format!(
+        "the approval is not earned: {}; {} to waive this",
+        told.join("; "),
+        ways_out(ctx, oldest)
+    ))
+}
+
+/// What an administrator can do about a debt. A skip comes last.
+fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
+    let node = &ctx.element(debt.element).id;
+    if waivers::is_outdated(ctx, debt) {
+        return format!("reroute to {node}, resolve this incident with the old value, or skip it");
+    }
+    if !debt.can_be_asked_again(ctx) {
+        let has_advice = debt.kind == DebtKind::Value && debt.retry.is_none();
+        let ways = if has_advice {
             "then retry this incident, or skip it"
-        }
-        false => "reroute the instance, or skip this incident",
+        } else {
+            "reroute the instance, or skip this incident"
+        };
+        return ways.to_owned();
+    }
+    let again = back::repeated_work(ctx, debt);
+    let again = again.map(|it| format!(" (that does the work of {it} again)")).unwrap_or_default();
+    let with = match debt.kind == DebtKind::Value && called::kept_there(ctx, debt.spot).is_some() {
+        true => "resolve this incident with that value, retry it",
+        false => "retry this incident",
     };
-    Some(format!("the approval is not earned: {}; {way_out} to waive this", told.join("; ")))
+    format!("{with} to ask again{again}, or skip it")
 }

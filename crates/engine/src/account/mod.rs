@@ -102,7 +102,7 @@ impl Entry {
     pub(crate) fn can_be_asked_again(&self, ctx: &Ctx<'_>) -> bool {
         self.id != calls::OF_CALLERS
             && !rests::is_replaced(ctx, self.element)
-            && !waivers::is_outgrown(ctx, self)
+            && !waivers::is_outdated(ctx, self)
             && !waivers::is_of_detour(ctx, self)
             && !matches!(self.retry, Some(recount::Retry::Impossible))
     }
@@ -125,10 +125,8 @@ impl Entry {
                     "{names} is not what a calling process has approved, and only that can ask again: set it to that value, or reroute the caller"
                 )
             }
-            DebtKind::Value if waivers::is_outgrown(ctx, self) => {
-                format!(
-                    "{names} has changed since an administrator waived {node}: set it back, or reroute to that node"
-                )
+            DebtKind::Value if waivers::is_outdated(ctx, self) => {
+                format!("{names} has changed since an administrator waived {node}")
             }
             DebtKind::Value if called::kept_there(ctx, self.spot).is_some() => {
                 format!("{names} was approved with another value in the process that {node} called")

@@ -7,12 +7,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, FieldAccess, ServiceTask};
+use bpmn::{Approval, ElementIndex, ElementKind, FieldAccess, ServiceTask};
 use expr::Value;
 
 use super::words::{EVERY, is_approval};
 use super::{
-    Entry, LateChange, Point, called, calls, can_approve, choices, derived, locals, times, way,
+    Entry, LateChange, Point, called, calls, can_approve, choices, derived, locals, times, waivers,
+    way,
 };
 use crate::approval::earlier_steps;
 use crate::back::{Spot, rules_of};
@@ -167,8 +168,13 @@ pub(super) fn is_field_of_start(model: &Model, name: &str) -> bool {
 
 /// True if a change outdates the votes of a node.
 pub(crate) fn outdates(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
-    let names_none = rules_of(ctx, node).guarded.iter().all(|it| it == EVERY);
-    guards(ctx, node, &it.name) || (names_none && saw(ctx, node, it) && it.is_submitted(ctx))
+    guards(ctx, node, &it.name)
+        || (names_none(rules_of(ctx, node)) && saw(ctx, node, it) && it.is_submitted(ctx))
+}
+
+/// True if a node names no variable in `guarded`.
+pub(super) fn names_none(rules: &Approval) -> bool {
+    rules.guarded.iter().all(|it| it == EVERY)
 }
 
 /// The variables that outdate a vote at a node.
@@ -245,11 +251,11 @@ pub(crate) fn of_choice_among(
 }
 
 /// The variables because of which the `skipExpression` of a node would not leave it out any more.
-fn of_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, waived: u64) -> Vec<Arc<str>> {
+fn of_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     let (state, node) = (ctx.state(), visit.element);
     let Some(skip) = element::skip_of(ctx, branch, node) else { return Vec::new() };
     let has_opened = state.account().opening(node).is_some_and(|it| it.at >= visit.gave);
-    if visit.done.is_some() || !visit.called.is_empty() || has_opened || waived > 0 {
+    if visit.done.is_some() || !visit.called.is_empty() || has_opened {
         return Vec::new();
     }
     let mut changed = changed(state, branch, visit.gave, 0);
@@ -301,10 +307,12 @@ fn approvals<'v>(
 pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     let (state, node) = (ctx.state(), visit.element);
     let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
-    let mut chosen =
-        if waived == 0 { choices::outdated_by(ctx, branch, visit) } else { Vec::new() };
-    chosen.extend(locals::of_holder(ctx, branch, visit, waived));
-    chosen.extend(of_skip(ctx, branch, visit, waived));
+    let is_covered = waivers::covers(ctx, DebtKind::Value, visit.gave);
+    let mut chosen = locals::of_holder(ctx, branch, visit, waived);
+    if !is_covered {
+        chosen.extend(choices::outdated_by(ctx, branch, visit));
+        chosen.extend(of_skip(ctx, branch, visit));
+    }
     let source = ctx.element(node);
     // A repeated task may have had no run at all.
     let no_run = (source.extras().repeat.is_some() && visit.left > 0).then_some(Opening {
@@ -343,7 +351,7 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     }
     let Some(done) = done else { return chosen };
     chosen.extend(of_removals(ctx, branch, node, waived));
-    if waived == 0 && done.automatic.is_none() {
+    if !is_covered && done.automatic.is_none() {
         chosen.extend(of_own_copies(ctx, visit));
     }
     let is_silent = matches!(automatic, Some(Automatic::Repeated { .. } | Automatic::Deadline));

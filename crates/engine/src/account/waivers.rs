@@ -1,22 +1,24 @@
 //! Only an administrator ends a debt without a decision. The plan and the trace name each one.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+mod values;
+
+use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind};
 
-use super::{
-    Entry, Point, called, calls, can_approve, choices, refusals, rests, still_to_come, tokens, way,
+use self::values::is_behind;
+pub(crate) use self::values::{
+    check_writes, covers, is_outdated, outdated, outdated_at, resting_on,
 };
+use super::{Entry, Point, calls, can_approve, refusals, rests, still_to_come, tokens, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::{
-    BackEvent, BackKind, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent,
-    Waived, WentBack,
+    BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
+    WentBack,
 };
 use crate::instance::{Instance, Place, Visit};
 use crate::key::LocalId;
-use crate::rejection::Rejection;
 use crate::{back, is_refusal};
 
 /// Code of the warning that a debt is waived.
@@ -28,63 +30,13 @@ pub(crate) fn waive(ctx: &mut Ctx<'_>, by: &str, missing: &[Entry]) {
     ctx.emit(DebtsWaived { by: by.to_owned(), debts, is_of_move: false, at: ctx.now });
 }
 
-/// The nodes that an administrator has passed over, each with what it guards and has changed since a revision, or
-/// since that move. The waiver was for the old values.
-pub(crate) fn outgrown(ctx: &Ctx<'_>, since: u64) -> Vec<Outgrown> {
-    let state = ctx.state();
-    outgrown_by(ctx, |_, name| state.changed_at(name) > since && state.was_set_by_person(name))
-}
-
-/// A waived node, and the variables that have changed.
-type Outgrown = (ElementIndex, Vec<Arc<str>>);
-
-fn outgrown_by(ctx: &Ctx<'_>, counts: impl Fn(ElementIndex, &str) -> bool) -> Vec<Outgrown> {
-    let state = ctx.state();
-    let found = state.account().passed_over().map(|(node, at)| {
-        let since = state.account().waived_at(DebtKind::Value, at).unwrap_or(at);
-        let changed = rests::changed(state, Instance::ROOT_BRANCH, since, 0).into_iter();
-        let names = changed.filter(rests::Changed::was_set).map(|it| it.name);
-        let names = names.filter(|it| counts(node, it) && is_at_stake(ctx, node, it));
-        (node, names.collect::<Vec<_>>())
-    });
-    found.filter(|it| !it.1.is_empty()).collect()
-}
-
-/// True if a node guards a variable, or anything that the file makes of it.
-fn is_at_stake(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
-    ctx.model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false))
-}
-
-/// The debts for what a script, a mapping or a called process has changed behind such a node.
-pub(super) fn changed_by_steps(ctx: &Ctx<'_>) -> Vec<Entry> {
-    let (state, start) = (ctx.state(), Spot { branch: Instance::ROOT_BRANCH, index: 0 });
-    let found = outgrown_by(ctx, |node, name| {
-        state.visits_that_stand().into_iter().any(|(_, it)| {
-            (it.gave..it.left).contains(&state.changed_at(name))
-                && (called::computes(ctx, it, name) || maps_to(ctx, it.element, name))
-                && is_behind(ctx, &[Point::Out(it.element)], node)
-        })
-    });
-    let entries = found.into_iter().filter_map(|(element, names)| {
-        let (_, at) = state.account().passed_over().find(|it| it.0 == element)?;
-        let names = names.iter().map(ToString::to_string).collect();
-        Some(Entry { element, names, ..Entry::new(DebtKind::Value, state, start, at) })
-    });
-    entries.collect()
-}
-
-/// True for such a debt. Its node has no visit that the flow could go back to.
-pub(crate) fn is_outgrown(ctx: &Ctx<'_>, debt: &Entry) -> bool {
-    ctx.state().account().passed_over().any(|it| it == (debt.element, debt.id))
-}
-
 /// The debt for a guard to which an administrator has moved the flow against the lines, if a return has undone that
 /// and the lines have left it out again.
 pub(super) fn dropped_detour(ctx: &Ctx<'_>) -> Option<Entry> {
     let (state, start) = (ctx.state(), Spot { branch: Instance::ROOT_BRANCH, index: 0 });
     let detour = state.detour().filter(|it| !back::rules_of(ctx, it.to).guarded.is_empty())?;
     let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
-    let is_dropped = state.account().waived_at(DebtKind::Decision, detour.at).is_none()
+    let is_dropped = !covers(ctx, DebtKind::Decision, detour.at)
         && state.visits_that_stand().iter().all(|it| it.1.element != detour.to)
         && is_behind(ctx, &[Point::In(detour.from)], detour.to)
         && is_behind(ctx, &places, detour.to);
@@ -95,83 +47,6 @@ pub(super) fn dropped_detour(ctx: &Ctx<'_>) -> Option<Entry> {
 /// True for that debt. Its node has no visit either.
 pub(crate) fn is_of_detour(ctx: &Ctx<'_>, debt: &Entry) -> bool {
     debt.kind == DebtKind::Decision && ctx.state().detour().is_some_and(|it| it.at == debt.id)
-}
-
-/// True if an output mapping of a task or a call makes a variable of another.
-fn maps_to(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
-    let source = ctx.element(element);
-    let own = match &source.kind {
-        ElementKind::UserTask(_) => &[],
-        ElementKind::CallActivity(call) => call.outputs.as_slice(),
-        _ => return false,
-    };
-    let mut all = own.iter().chain(&source.extras().outputs);
-    all.any(|it| it.target == [name] && !ctx.model.copies(it, name))
-}
-
-/// The variables of a called instance that waived nodes of its callers guard, each with the id of such a node.
-fn guarded_in_callers(ctx: &Ctx<'_>) -> BTreeMap<String, String> {
-    let Some(parent) = ctx.state().parent() else { return BTreeMap::new() };
-    let found = called::inside(ctx, parent.instance, |caller| {
-        let (call, mut all) = (caller.state().activity(parent.call)?, guarded_in_callers(caller));
-        for (node, _) in caller.state().account().passed_over() {
-            if is_behind(caller, &[Point::In(call.element)], node) {
-                let names = caller.state().variables_seen(call.branch).into_keys();
-                let names = names.filter(|it| is_at_stake(caller, node, it));
-                all.extend(names.map(|it| (it.to_string(), caller.element(node).id.clone())));
-            }
-        }
-        let handed = all.iter().flat_map(|(name, node)| {
-            let names = calls::handed(caller.model, call.element, name).into_iter();
-            names.map(|it| (it, node.clone()))
-        });
-        Some(handed.collect())
-    });
-    found.flatten().unwrap_or_default()
-}
-
-fn is_behind(ctx: &Ctx<'_>, places: &[Point], node: ElementIndex) -> bool {
-    !still_to_come(ctx.model.definition(), places).contains(&node)
-}
-
-/// Refuses what a person has just changed behind such a node, also one of a caller.
-pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejection> {
-    let found = written_here(ctx, before).or_else(|| written_in_call(ctx, before));
-    found.map_or(Ok(()), |(node, names)| {
-        let why = "an administrator has waived this node for the old value; return to before it, or ask an administrator to change the value";
-        let fields = names.iter().map(|it| (it.to_string(), why)).collect();
-        Err(Rejection::FieldNotAllowed { node, fields })
-    })
-}
-
-fn written_in_call(ctx: &Ctx<'_>, before: &Instance) -> Option<(String, Vec<Arc<str>>)> {
-    let state = ctx.state();
-    state.parent()?;
-    let changed = rests::changed(state, Instance::ROOT_BRANCH, before.revision(), 0).into_iter();
-    let names = changed.filter(rests::Changed::was_set).map(|it| it.name);
-    let mut names: Vec<_> =
-        names.filter(|it| state.writer_of(it).is_some_and(|it| !it.person.is_empty())).collect();
-    let guarded = (!names.is_empty()).then(|| guarded_in_callers(ctx))?;
-    names.retain(|it| guarded.contains_key(&**it));
-    Some((guarded[&**names.first()?].clone(), names))
-}
-
-fn written_here(ctx: &Ctx<'_>, before: &Instance) -> Option<(String, Vec<Arc<str>>)> {
-    ctx.state().account().passed_over().next()?;
-    let returned_to = ctx.events().iter().find_map(|event| match event {
-        Event::Back(BackEvent::WentBack(it)) if it.kind == BackKind::Return && ctx.is_by_person => {
-            Some(it.to)
-        }
-        _ => None,
-    });
-    let places = tokens(before).into_iter().map(|it| it.1).chain(returned_to.map(Point::In));
-    let places: Vec<Point> = places.collect();
-    let found = match returned_to {
-        Some(_) => outgrown_by(ctx, |_, name| ctx.state().changed_at(name) > before.revision()),
-        None => outgrown(ctx, before.revision()),
-    };
-    let (node, names) = found.into_iter().find(|it| is_behind(ctx, &places, it.0))?;
-    Some((ctx.element(node).id.clone(), names))
 }
 
 fn named(ctx: &mut Ctx<'_>, it: &Entry) -> Waived {
@@ -203,6 +78,10 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     tasks_passed_over(ctx, before, &ahead, &mut debts);
     steps_passed_over(ctx, &ahead, &mut debts);
     values_of_callers(ctx, before, went.to, &mut debts);
+    // An earlier waiver is given again for the values that the move brings.
+    let mut earlier = outdated_at(ctx, None, &Vec::from_iter(after.iter().map(|it| it.1)));
+    earlier.retain(|it| it.names.iter().any(|it| ctx.state().changed_at(it) > before.revision()));
+    debts.extend(earlier.iter().map(|it| named(ctx, it)));
     // Below its level, a move waives every refusal, as it did in release 0.1.0.
     let matters = !debts.is_empty() || ctx.state().account().may_have_refusal();
     if matters && ctx.library.level() >= DebtsWaived::LEVEL {

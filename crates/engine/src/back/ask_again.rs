@@ -96,7 +96,12 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
 
 /// An element from a visit on whose work has gone out.
 fn gone_out(ctx: &Ctx<'_>, from: Spot) -> Option<ElementIndex> {
-    begun(ctx, from).into_iter().find(|it| account::calls::sends(ctx, *it)).or(received(ctx, from))
+    all_gone_out(ctx, from).next()
+}
+
+fn all_gone_out(ctx: &Ctx<'_>, from: Spot) -> impl Iterator<Item = ElementIndex> {
+    let sent = begun(ctx, from).into_iter().filter(|it| account::calls::sends(ctx, *it));
+    sent.chain(received(ctx, from))
 }
 
 /// The element of a visit, if it has waited for an event. That would not come again.
@@ -222,6 +227,18 @@ pub(crate) fn for_debt(ctx: &mut Ctx<'_>, entry: &Entry) -> bool {
     own.and_then(|spot| target(ctx.state(), spot)).map(|to| go_back(ctx, entry, to)).is_some()
 }
 
+/// The ids of the elements whose work has gone out, and would be done again if the node of a debt were asked again.
+pub(crate) fn repeated_work(ctx: &Ctx<'_>, entry: &Entry) -> Option<String> {
+    let to = target(ctx.state(), entry.spot).filter(|it| !goes_straight_on(ctx, entry, *it))?;
+    let all: BTreeSet<ElementIndex> = all_gone_out(ctx, to).collect();
+    let ids = Vec::from_iter(all.into_iter().map(|it| ctx.element(it).id.as_str()));
+    (!ids.is_empty()).then(|| ids.join(", "))
+}
+
+fn goes_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
+    can_go_straight_on(ctx, entry, to) && !is_undone_first(ctx, entry, to)
+}
+
 /// The visit that is to be asked again now, and where to go back.
 fn due(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
     outdated(ctx).filter(|(entry, to)| !would_repeat_work(ctx, entry, *to))
@@ -300,9 +317,9 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         _ => None,
     };
 
-    let plan = (can_go_straight_on(ctx, entry, to) && !is_undone_first(ctx, entry, to))
+    let plan = goes_straight_on(ctx, entry, to)
         .then(|| straight_back::plan(ctx, to, open.map(approval::put_aside)));
-    let repeated = gone_out(ctx, to).filter(|_| plan.is_none());
+    let repeated = repeated_work(ctx, entry);
     let vote = match entry.kind {
         DebtKind::Value if entry.retry.is_some() => None,
         DebtKind::Value => earlier_people::for_new_value(ctx, to, rules_of(ctx, element)),
@@ -336,9 +353,7 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         at: ctx.now,
     };
     ctx.emit(went);
-    let more = repeated
-        .map(|it| format!(", and does the work of {} again", ctx.element(it).id))
-        .unwrap_or_default();
+    let more = repeated.map(|it| format!(", and does the work of {it} again")).unwrap_or_default();
     ctx.warn(ASKED_AGAIN, Some(entry.element), format!("{told}: the flow goes back there{more}"));
     let stays = &BTreeSet::new();
     undo::Left { branch, kept: to.index, stays, operator: "", reason: Some(&reason) }.leave(ctx);

@@ -209,8 +209,10 @@ fn overtaken(ctx: &Ctx<'_>, plan: &StraightBack) -> Option<String> {
     if ctx.state().inserted().values().any(|it| it.element == node && !it.before) {
         return Some("a temporary step follows the node".to_owned());
     }
-    let (waived, names) = waivers::outgrown(ctx, plan.between[0].gave).into_iter().next()?;
-    Some(format!("{} has changed since {} was waived", names[0], ctx.element(waived).id))
+    let (since, there) = (plan.between[0].gave, Point::In(plan.between.last()?.element));
+    let mut outdated = waivers::outdated_at(ctx, None, &[there]).into_iter();
+    let debt = outdated.find(|it| it.names.iter().any(|it| ctx.state().changed_at(it) > since))?;
+    Some(debt.told(ctx))
 }
 
 /// The reason if the target guards a variable that has another value than when the flow left it.

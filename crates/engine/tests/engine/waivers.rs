@@ -1,5 +1,6 @@
 //! A move of an administrator waives only what it names, and only for the values of its time.
 
+use crate::computed_values::computes;
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::{after, says};
@@ -140,7 +141,7 @@ fn a_waiver_does_not_go_straight_back_with_what_a_return_has_changed() {
 fn a_waiver_is_for_the_sources_of_a_guarded_value_too() {
     let process = format!(
         "start s -> k\n{}\nflow k -> a\nuser a who=cfo +guarded=total -> b\nuser b assignee=bob -> pay\n{PAY}",
-        crate::computed_values::computes("k", "total", "sum(items)")
+        computes("k", "total", "sum(items)")
     );
     for (change, wanted) in [("$note=1", "= pay"), ("$items=[100,9000]", "FIELD_NOT_ALLOWED")] {
         let acts = format!(
@@ -148,4 +149,126 @@ fn a_waiver_is_for_the_sources_of_a_guarded_value_too() {
         );
         says(&after(&process, &acts), wanted);
     }
+}
+
+/// A request that an administrator has moved past its first task, to `b`.
+fn moved_past(process: &str, called: &'static str) -> Family {
+    let mut family = Family::start(&format!("{process}\n{PAY}"), called);
+    family.members[0].may_stop = true;
+    family.caller(&format!("reroute to=b {ADMIN}"));
+    family
+}
+
+const OUTDATED: &str = "amount has changed since an administrator waived a";
+
+#[test]
+fn a_waiver_is_outdated_whoever_writes() {
+    let process = format!(
+        "start s -> a\n{CFO} -> b\nuser b assignee=bob -> j\njob j -> w\ncatch w message=m -> pay"
+    );
+    for acts in [
+        "set $amount=X; complete b user=bob; complete-job j; message w",
+        "complete b user=bob; complete-job j $amount=X; message w",
+        "complete b user=bob; complete-job j; message w $amount=X",
+        "complete b user=bob; complete-job j; message w; set $amount=X",
+    ] {
+        let mut family = moved_past(&process, IDLE);
+        family.caller(&acts.replace('X', "100"));
+        assert_eq!(family.state(), "pay", "{acts}");
+
+        let mut family = moved_past(&process, IDLE);
+        for act in acts.replace('X', "900").split("; ") {
+            if family.members[0].instance.incidents().is_empty() {
+                family.caller(act);
+            }
+        }
+        says(&family.state(), OUTDATED);
+        says(&family.state(), "reroute to a, resolve this incident with the old value, or skip it");
+    }
+}
+
+#[test]
+fn each_way_out_of_an_outdated_waiver_leads_to_the_payment() {
+    let process = format!("start s -> a\n{CFO} -> b\njob b -> pay");
+    for way in [
+        "resolve #ID $amount=100".to_owned(),
+        format!("mend #ID skip {ADMIN}"),
+        format!("reroute to=a {ADMIN}; complete a user=cfo; complete-job b"),
+    ] {
+        let mut family = moved_past(&process, IDLE);
+        family.caller("complete-job b $amount=900");
+        family.caller(&way.replace("ID", &family.incident().to_string()));
+        assert_eq!(family.state(), "pay", "{way}");
+        family.caller("set $amount=901");
+        assert_ne!(family.state(), "pay", "{way}");
+    }
+}
+
+#[test]
+fn a_move_with_new_values_waives_again_by_name() {
+    let process = format!("start s -> a\n{CFO} -> b\nuser b -> c\nuser c -> pay");
+    let mut family = moved_past(&process, IDLE);
+    says(&family.caller(&format!("reroute to=c {ADMIN} $amount=900")), OUTDATED);
+    family.caller("complete c user=cy");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_waiver_holds_in_a_called_process() {
+    let caller = format!("start s -> a\n{CFO} -> b\nuser b -> c\nCALL\nflow c -> pay");
+    let script = computes("k", "amount", "900");
+    let pays_there = format!("start s -> k\n{script}\nflow k -> pay\n{PAY}").leak();
+    let mut family = moved_past(&caller, pays_there);
+    family.caller("complete b user=bob");
+    let stopped = family.members[1].instance.incidents().values().next().expect("it has stopped");
+    says(&stopped.message, "amount is not what a calling process has approved");
+
+    let hands_back = format!("start s -> k\n{script}\nflow k -> e\nend e").leak();
+    let mut family = moved_past(&caller, hands_back);
+    family.caller("complete b user=bob");
+    says(&family.state(), OUTDATED);
+}
+
+#[test]
+fn a_new_submit_outdates_the_waiver_of_a_node_without_guards() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> a\nuser a who=law -> b
+        user b assignee=bob back.resubmit=straight_back -> pay\n{PAY}"
+    );
+    for (change, wanted) in [("", "= b"), (" $amount=9000", "= a")] {
+        let acts = format!(
+            "start by=ines $amount=100; complete d user=ines; reroute to=b {ADMIN}; \
+             return b user=bob to=d; complete d user=ines{change}"
+        );
+        says(&after(&process, &acts), wanted);
+    }
+}
+
+#[test]
+fn a_waiver_ends_once_the_lines_have_left_its_node_out() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> x\nxor x -> a [= amount > 1000], b default
+        {CFO} -> b\nuser b assignee=bob -> pay\n{PAY}"
+    );
+    let lowered = format!(
+        "start by=ines $amount=5000; complete d user=ines; reroute to=b {ADMIN}; \
+         return b user=bob to=d; complete d user=ines $amount=50"
+    );
+    for (amount, wanted) in [(50, "= pay"), (60, "= pay"), (5000, "= a")] {
+        says(&after(&process, &format!("{lowered}; complete b user=bob $amount={amount}")), wanted);
+    }
+}
+
+#[test]
+fn a_waived_choice_is_for_the_values_of_its_time() {
+    let process = format!(
+        "start s -> x\nxor x -> a [= amount > 1000], j default\n{CFO} -> j\njob j -> k\njob k -> pay\n{PAY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete-job j $amount=2000");
+    family
+        .caller(&format!("mend #{} skip {ADMIN}; complete-job k $amount=90000", family.incident()));
+    says(&family.state(), "amount has changed since x was decided");
+    says(&family.state(), "retry this incident to ask again (that does the work of j, k again)");
 }

@@ -7,7 +7,7 @@ use expr::Value;
 
 use super::{Cause, Names, Recount, Retry, entered_at, is_over};
 use crate::account::choices::{self, LeftOut};
-use crate::account::{Entry, Point, calls, can_approve, can_reach, has_effect};
+use crate::account::{Entry, Point, calls, can_approve, can_reach, has_effect, waivers};
 use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
 use crate::data::{computed, evaluate};
@@ -217,7 +217,7 @@ impl Recount<'_, '_> {
     /// how a file limits its rounds. So those count only if a refusal was outvoted, or a guard has missed a change.
     fn would_refuse(&self, visit: &Visit, other: &[Point], cause: &Cause) -> bool {
         let (ctx, state, definition) = (self.ctx, self.ctx.state(), self.ctx.model.definition());
-        if !cause.is_certain || state.account().waived_at(DebtKind::Value, visit.gave).is_some() {
+        if !cause.is_certain || waivers::covers(ctx, DebtKind::Value, visit.gave) {
             return false;
         }
         let refuses = |wall| other.iter().all(|it| !can_approve(definition, *it, wall));

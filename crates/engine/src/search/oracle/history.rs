@@ -15,6 +15,8 @@ pub(super) struct History {
     records: Vec<Record>,
     /// Set if an administrator has waived it: the number of records at that time.
     waived_after: Option<usize>,
+    /// The values at that time.
+    waived_for: Arc<Variables>,
     /// True if that move has split the flow, so that a part of it never waits for this.
     is_left_behind: bool,
 }
@@ -94,8 +96,9 @@ impl History {
         of_visit.for_each(|record| record.is_undone = is_undone);
     }
 
-    pub(super) fn waive(&mut self, splits: bool) {
+    pub(super) fn waive(&mut self, splits: bool, values: &Arc<Variables>) {
         self.is_left_behind |= splits;
+        self.waived_for = values.clone();
         self.waived_after = Some(self.records.len());
     }
 
@@ -105,6 +108,15 @@ impl History {
             || self
                 .waived_after
                 .is_some_and(|count| self.records[count..].iter().all(|it| it.is_undone))
+    }
+
+    /// The variables that have other values than those for which it is waived.
+    pub(super) fn changed_since_waiver<'v>(
+        &'v self,
+        now: &'v Variables,
+    ) -> impl Iterator<Item = &'v Arc<str>> {
+        let changed = now.iter().filter(|(name, value)| self.waived_for.get(*name) != Some(value));
+        changed.map(|it| it.0).filter(|_| self.is_waived())
     }
 
     /// The newest record that is not undone.

@@ -219,8 +219,15 @@ impl<'a> Case<'a> {
         let kind = &self.file.definition.element(node).kind;
         let is_asked = matches!(kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_));
         let skip = self.file.rules(node).auto_skip.as_ref();
-        if !is_asked || history.is_waived() || skip.is_some_and(|it| self.file.holds(it, scope)) {
+        if !is_asked || skip.is_some_and(|it| self.file.holds(it, scope)) {
             return Ok(());
+        }
+        if history.is_waived() {
+            let changed = history.changed_since_waiver(&self.values.now);
+            let mut changed = changed.filter(|_| !self.file.is_draft(node));
+            return changed
+                .find_map(|it| self.had_to_see(node, it))
+                .map_or(Ok(()), |law| self.breach(law, node, "{} was waived for other values"));
         }
         match if self.memory.is_split { history.last_passing() } else { history.standing() } {
             None => self.breach(Law::NobodyIsOwed, node, "{} has not approved"),
@@ -336,19 +343,21 @@ impl<'a> Case<'a> {
         let Some(seen) = vote.seen.as_ref().filter(|_| looks) else { return Ok(()) };
         for (name, value) in self.values.now.iter().filter(|(name, it)| seen.get(*name) != Some(it))
         {
-            let law = if self.file.guards(node, name, &self.memory.given) {
-                Law::GuardedWasSeen
-            } else if rules.guarded.is_empty()
-                && self.values.resubmitted.contains(name)
-                && self.file.shows(node, name)
-            {
-                Law::ChangeWasSeen
-            } else {
-                continue;
-            };
-            return breach(law, &format!("did not see that {name} is {}", value.to_text()));
+            if let Some(law) = self.had_to_see(node, name) {
+                return breach(law, &format!("did not see that {name} is {}", value.to_text()));
+            }
         }
         Ok(())
+    }
+
+    /// The law by which the people of a node have to see the present value of a variable.
+    fn had_to_see(&self, node: ElementIndex, name: &str) -> Option<Law> {
+        if self.file.guards(node, name, &self.memory.given) {
+            return Some(Law::GuardedWasSeen);
+        }
+        let is_resubmitted = self.values.resubmitted.contains(name);
+        (self.file.rules(node).guarded.is_empty() && is_resubmitted && self.file.shows(node, name))
+            .then_some(Law::ChangeWasSeen)
     }
 
     /// `{}` in the message stands for the node.

@@ -178,8 +178,13 @@ impl Oracle<'_> {
     ) -> Result<(), Breach> {
         let memory = &family[place];
         let file = &self.files[memory.file];
-        // To ask again after such a change could pay again, so the instance may stop.
-        let may_stop = family.iter().any(|it| it.has_late_change);
+        // To ask again after a late change could pay again, and a waived node has no visit to go back to.
+        let may_stop = || {
+            let mut nodes = family.iter().flat_map(|it| it.nodes.values());
+            family.iter().any(|it| it.has_late_change)
+                || nodes
+                    .any(|it| it.history.changed_since_waiver(&memory.values.now).next().is_some())
+        };
         let breach = |law, node, message| Err(Breach { law, node: file.id(node).into(), message });
         match (fact, &moment.writer) {
             (Event::Job(JobEvent::Created(job)), _) if job.continues.is_none() => {
@@ -199,7 +204,7 @@ impl Oracle<'_> {
                 laws::judge(self, family, place, Occasion::Approved)
             }
             (Event::Incident(IncidentEvent::Raised(it)), _)
-                if it.code == IncidentCode::NotEarned && !may_stop =>
+                if it.code == IncidentCode::NotEarned && !may_stop() =>
             {
                 breach(Law::LastCheckIsSilent, it.element, format!("NOT_EARNED: {}", it.message))
             }
@@ -385,12 +390,13 @@ impl Memory {
     /// A waiver counts for the node or step that it names. That of a branch names none of its tasks.
     fn waive(&mut self, debt: &Waived, splits: bool) {
         self.has_own_values |= debt.kind == DebtKind::Value && self.caller.is_some();
+        let now = self.values.now.clone();
         match debt.kind {
             DebtKind::Step => {
                 let named = self.steps.iter_mut();
                 let named =
                     named.filter(|step| step.ids.iter().any(|id| u64::from(id.0) == debt.id));
-                named.for_each(|step| step.history.waive(splits));
+                named.for_each(|step| step.history.waive(splits, &now));
             }
             DebtKind::Branch => {}
             DebtKind::Refusal
@@ -398,7 +404,7 @@ impl Memory {
             | DebtKind::Value
             | DebtKind::Decision
             | DebtKind::Signature
-            | DebtKind::Check => self.node(debt.element).history.waive(splits),
+            | DebtKind::Check => self.node(debt.element).history.waive(splits, &now),
         }
     }
 
