@@ -189,14 +189,14 @@ fn a_waiver_is_outdated_whoever_writes() {
 
 #[test]
 fn each_way_out_of_an_outdated_waiver_leads_to_the_payment() {
-    let process = format!("start s -> a\n{CFO} -> b\njob b -> pay");
+    let process = format!("start s -> a\n{CFO} -> b\nuser b -> j\njob j -> pay");
     for way in [
         "resolve #ID $amount=100".to_owned(),
         format!("mend #ID skip {ADMIN}"),
-        format!("reroute to=a {ADMIN}; complete a user=cfo; complete-job b"),
+        format!("reroute to=a {ADMIN}; complete a user=cfo; complete b user=bob; complete-job j"),
     ] {
         let mut family = moved_past(&process, IDLE);
-        family.caller("complete-job b $amount=900");
+        family.caller("complete b user=bob; complete-job j $amount=900");
         family.caller(&way.replace("ID", &family.incident().to_string()));
         assert_eq!(family.state(), "pay", "{way}");
         family.caller("set $amount=901");
