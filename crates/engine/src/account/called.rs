@@ -281,7 +281,7 @@ pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     }
     if (has_results && takes_all(source, call) && model::locals(source).next().is_none())
         || opened_at > visit.gave
-        || state.account().passed_over().any(|it| it.0 == visit.element)
+        || state.account().passed_over().any(|it| it.0 == visit.element && it.1 > opened_at)
         || state.account().waived_at(DebtKind::Value, visit.gave).is_some()
     {
         return None;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, Throw};
 use expr::Value;
 
+use super::interrupted::left_behind;
 use super::{
     Point, calls, can_approve, can_reach, goes_out, has_effect, locals, refusals, rests, way,
 };
@@ -214,6 +215,9 @@ impl LeftOut {
             let catches = all(ctx).filter(|it| refusals::catches_thrown(ctx, *it)).map(Point::In);
             found = Self::between(ctx, visit, &[Point::Out(element)], &catches.collect::<Vec<_>>());
         }
+        if matches!(ctx.element(element).kind, ElementKind::ComplexGateway { .. }) {
+            found.near.extend(left_behind::around(ctx, visit));
+        }
         found
     }
 
@@ -256,6 +260,9 @@ impl LeftOut {
             |from: &[Point], wall| entered(can_reach(definition, from.iter().copied(), wall));
         let [own, other] = [taken, others].map(|from| ahead(from, Some(visit.element)));
         near.extend(own.difference(&other).flat_map(|it| terminated_by(ctx, *it)));
+        if own.difference(&other).any(|it| left_behind::has_thrown(ctx, *it)) {
+            near.extend(left_behind::around(ctx, visit));
+        }
         let mut far = BTreeSet::new();
         if own.difference(&other).chain(&near).any(|it| has_results(ctx, *it)) {
             far = ahead(others, None);
@@ -358,7 +365,7 @@ fn has_results(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
         || matches!(&it.kind, ElementKind::EndEvent(end) if !end.throws.is_empty())
 }
 
-pub(crate) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
+pub(crate) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> + use<> {
     (0u32..).map(ElementIndex).take(ctx.model.definition().elements.len())
 }
 

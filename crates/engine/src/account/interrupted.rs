@@ -3,10 +3,12 @@
 //! That silence is for the values at the time of the event. And it is no answer of somebody who has had a say, and
 //! is to be asked again: the event did not wait for them anew.
 
+pub(super) mod left_behind;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Timer, Trigger};
+use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 
 use super::words::is_approval;
 use super::{
@@ -60,15 +62,20 @@ fn interrupted<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
     let is_thrown =
         |it: &Trigger| matches!(it, Trigger::Error(_) | Trigger::Escalation(_) | Trigger::Cancel);
     let throws_beside = |it: &&Visit| {
-        let throws = match &ctx.element(it.element).kind {
-            ElementKind::EndEvent(end) => end.throws.as_slice(),
-            ElementKind::ThrowEvent(throws) => throws,
-            _ => &[],
-        };
-        !throws.is_empty() && it.left == 0 && !ctx.model.is_main(it.element)
+        !throws_of(ctx.element(it.element)).is_empty()
+            && it.left == 0
+            && !ctx.model.is_main(it.element)
     };
     (!triggers.iter().all(is_thrown) || visits_in(ctx, region, at).iter().any(throws_beside))
         .then_some(Interrupted { element, region, at, triggers })
+}
+
+fn throws_of(element: &Element) -> &[Throw] {
+    match &element.kind {
+        ElementKind::EndEvent(end) => &end.throws,
+        ElementKind::ThrowEvent(throws) => throws,
+        _ => &[],
+    }
 }
 
 /// The visits in a region visit, up to a revision.

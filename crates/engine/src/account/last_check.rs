@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, ElementKind};
 
 use super::{
     Entry, Point, called, calls, can_approve, debts, elsewhere, interrupted, locals, open_work,
@@ -165,7 +165,9 @@ fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
 fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
     let node = &ctx.element(debt.element).id;
     if waivers::is_outdated(ctx, debt) {
-        return format!("reroute to {node}, resolve this incident with the old value, or skip it");
+        let is_task = matches!(ctx.element(debt.element).kind, ElementKind::UserTask(_));
+        let how = if is_task { "reroute" } else { "correct" };
+        return format!("{how} to {node}, resolve this incident with the old value, or skip it");
     }
     if !debt.can_be_asked_again(ctx) {
         let has_advice = debt.kind == DebtKind::Value && debt.retry.is_none();

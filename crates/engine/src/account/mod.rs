@@ -98,6 +98,13 @@ impl Entry {
         Self { kind, spot, element, id, people, names, retry }
     }
 
+    /// A debt of a node that the flow has not come to. It is as old as the way.
+    fn without_visit(kind: DebtKind, state: &Instance, element: ElementIndex, id: u64) -> Self {
+        let (branch, index) = state.way().first().copied().unwrap_or((Instance::ROOT_BRANCH, 0));
+        let (people, names, retry) = Default::default();
+        Self { kind, spot: Spot { branch, index }, element, id, people, names, retry }
+    }
+
     /// False if going back to its visit would not end it.
     pub(crate) fn can_be_asked_again(&self, ctx: &Ctx<'_>) -> bool {
         self.id != calls::OF_CALLERS

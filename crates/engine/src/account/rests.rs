@@ -12,8 +12,8 @@ use expr::Value;
 
 use super::words::{EVERY, is_approval};
 use super::{
-    Entry, LateChange, Point, called, calls, can_approve, choices, derived, locals, times, waivers,
-    way,
+    Entry, LateChange, Point, called, calls, can_approve, choices, derived, interrupted, locals,
+    times, waivers, way,
 };
 use crate::approval::earlier_steps;
 use crate::back::{Spot, rules_of};
@@ -491,7 +491,8 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
             names.extend(of_people(ctx, spot.branch, visit.element));
         }
         names.extend(times::outdated_by(ctx, spot.branch, visit));
-        names.extend(super::interrupted::changed_since(ctx, spot));
+        names.extend(interrupted::changed_since(ctx, spot));
+        names.extend(interrupted::left_behind::changed_since(ctx, spot));
         // Beside the flow, people are asked again only for what is guarded.
         let counts = |name: &str| {
             ctx.model.is_main(visit.element) || locals::is_guarded_behind(ctx, visit.element, name)

@@ -1,17 +1,19 @@
 //! Only an administrator ends a debt without a decision. The plan and the trace name each one.
 
 mod values;
+mod steps;
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{Element, ElementIndex, ElementKind};
 
 use self::values::is_behind;
 pub(crate) use self::values::{
     check_writes, covers, is_outdated, outdated, outdated_at, resting_on,
 };
-use super::{Entry, Point, calls, can_approve, refusals, rests, still_to_come, tokens, way};
-use crate::back::Spot;
+use super::{
+    Entry, Point, calls, can_approve, choices, refusals, rests, still_to_come, tokens, way,
+};
 use crate::ctx::Ctx;
 use crate::event::{
     BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
@@ -23,6 +25,7 @@ use crate::{back, is_refusal};
 
 /// Code of the warning that a debt is waived.
 pub(crate) const WAIVED: &str = "WAIVED";
+const NOT_ASKED: &str = "nobody will be asked at";
 
 /// An administrator waives what the last check has found.
 pub(crate) fn waive(ctx: &mut Ctx<'_>, by: &str, missing: &[Entry]) {
@@ -33,15 +36,14 @@ pub(crate) fn waive(ctx: &mut Ctx<'_>, by: &str, missing: &[Entry]) {
 /// The debt for a guard to which an administrator has moved the flow against the lines, if a return has undone that
 /// and the lines have left it out again.
 pub(super) fn dropped_detour(ctx: &Ctx<'_>) -> Option<Entry> {
-    let (state, start) = (ctx.state(), Spot { branch: Instance::ROOT_BRANCH, index: 0 });
+    let state = ctx.state();
     let detour = state.detour().filter(|it| !back::rules_of(ctx, it.to).guarded.is_empty())?;
     let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
     let is_dropped = !covers(ctx, DebtKind::Decision, detour.at)
         && state.visits_that_stand().iter().all(|it| it.1.element != detour.to)
         && is_behind(ctx, &[Point::In(detour.from)], detour.to)
         && is_behind(ctx, &places, detour.to);
-    let entry = || Entry::new(DebtKind::Decision, state, start, detour.at);
-    is_dropped.then(|| Entry { element: detour.to, ..entry() })
+    is_dropped.then(|| Entry::without_visit(DebtKind::Decision, state, detour.to, detour.at))
 }
 
 /// True for that debt. Its node has no visit either.
@@ -78,10 +80,7 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     tasks_passed_over(ctx, before, &ahead, &mut debts);
     steps_passed_over(ctx, &ahead, &mut debts);
     values_of_callers(ctx, before, went.to, &mut debts);
-    // An earlier waiver is given again for the values that the move brings.
-    let mut earlier = outdated_at(ctx, None, &Vec::from_iter(after.iter().map(|it| it.1)));
-    earlier.retain(|it| it.names.iter().any(|it| ctx.state().changed_at(it) > before.revision()));
-    debts.extend(earlier.iter().map(|it| named(ctx, it)));
+    for_new_values(ctx, before, &after, &mut debts);
     // Below its level, a move waives every refusal, as it did in release 0.1.0.
     let matters = !debts.is_empty() || ctx.state().account().may_have_refusal();
     if matters && ctx.library.level() >= DebtsWaived::LEVEL {
@@ -89,23 +88,57 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     }
 }
 
-/// Waives the approvals of a called process whose failed call is skipped, and those of the callers
-/// for what is written.
+/// Gives earlier waivers again for the values that a move brings.
+fn for_new_values(
+    ctx: &mut Ctx<'_>,
+    before: &Instance,
+    tokens: &[(LocalId, Point)],
+    debts: &mut Vec<Waived>,
+) {
+    let mut earlier = outdated_at(ctx, None, &Vec::from_iter(tokens.iter().map(|it| it.1)));
+    earlier.retain(|it| it.names.iter().any(|it| ctx.state().changed_at(it) > before.revision()));
+    debts.extend(earlier.iter().map(|it| named(ctx, it)));
+}
+
+/// Names a node that is not done, if people decide there or guards rest on its results.
+fn pass_over(ctx: &mut Ctx<'_>, element: ElementIndex, what: &str, debts: &mut Vec<Waived>) {
+    let source = ctx.element(element);
+    let guards = steps::guards_resting_on(ctx, element).into_iter();
+    let guards = Vec::from_iter(guards.map(|it| ctx.element(it).id.as_str())).join(", ");
+    let results =
+        format!("without the results of {}, the request may get past {guards}", source.id);
+    let told = match (is_decision(source), guards.is_empty()) {
+        (false, true) => return,
+        (false, false) => results,
+        (true, true) => format!("{what} {}", source.id),
+        (true, false) => format!("{what} {}; {results}", source.id),
+    };
+    ctx.warn(WAIVED, Some(element), format!("this is waived: {told}"));
+    debts.push(Waived { kind: DebtKind::Decision, element, id: 0 });
+}
+
+fn is_decision(element: &Element) -> bool {
+    matches!(element.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+}
+
+/// Waives failed work that is skipped, and the approvals that are given for other values than those written.
 fn without_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
-    let skipped = ctx.events().iter().find_map(|event| match event {
-        Event::Incident(IncidentEvent::Mended(it)) if it.skips => {
-            before.incidents().get(&it.incident)
+    let mended = ctx.events().iter().find_map(|event| match event {
+        Event::Incident(IncidentEvent::Mended(it)) => {
+            Some((before.incidents().get(&it.incident)?, it.skips))
         }
         _ => None,
     });
     let mut debts = Vec::new();
-    if let Some(element) =
-        skipped.filter(|it| it.code == IncidentCode::CallFailed).map(|it| it.element)
-    {
-        let message =
-            format!("this is waived: nobody will be asked at {}", ctx.element(element).id);
-        ctx.warn(WAIVED, Some(element), message);
-        debts.push(Waived { kind: DebtKind::Decision, element, id: 0 });
+    match mended {
+        None => for_new_values(ctx, before, &tokens(ctx.state()), &mut debts),
+        Some((it, true))
+            if it.code == IncidentCode::CallFailed
+                || (!it.code.is_of_last_check() && !is_decision(ctx.element(it.element))) =>
+        {
+            pass_over(ctx, it.element, NOT_ASKED, &mut debts);
+        }
+        Some(_) => {}
     }
     if let Some((_, at)) = tokens(before).first() {
         values_of_callers(ctx, before, at.element(), &mut debts);
@@ -214,20 +247,18 @@ fn tasks_passed_over(ctx: &mut Ctx<'_>, before: &Instance, ahead: &Ahead, debts:
         let is_left = ahead.is_split && passed.contains(&node) && !ahead.awaited.contains(&node);
         is_left || (is_owed && ahead.passes_over(node))
     };
-    for (element, it) in (0u32..).map(ElementIndex).zip(&ctx.model.definition().elements) {
-        if matches!(it.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
-            && ctx.model.is_main(element)
-            && is_named(element)
-        {
-            let what = if ahead.after.contains(&element)
-                || (ahead.is_split && passed.contains(&element))
-            {
-                "a part of the flow goes on without waiting for"
-            } else {
-                "nobody will be asked at"
-            };
-            ctx.warn(WAIVED, Some(element), format!("this is waived: {what} {}", it.id));
-            debts.push(Waived { kind: DebtKind::Decision, element, id: 0 });
+    for element in choices::all(ctx) {
+        if !ctx.model.is_main(element) || !is_named(element) {
+            continue;
+        }
+        let is_refused =
+            |it: &Visit| it.element == element && before.decision_at(it).is_some_and(is_refusal);
+        if ahead.after.contains(&element) || (ahead.is_split && passed.contains(&element)) {
+            pass_over(ctx, element, "a part of the flow goes on without waiting for", debts);
+        } else if before.visits_that_stand().iter().any(|it| is_refused(it.1)) {
+            pass_over(ctx, element, &format!("after its refusal, {NOT_ASKED}"), debts);
+        } else {
+            pass_over(ctx, element, NOT_ASKED, debts);
         }
     }
 }

@@ -289,8 +289,13 @@ fn needs(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: ElementIndex) -> bool 
 }
 
 /// The visit that the flow can go back to for a visit: that one, or else the fork, sub-process or
-/// repeated activity around it that is over.
+/// repeated activity around it that is over. A join that has not waited for all is done again with its fork.
 pub(crate) fn target(state: &Instance, mut spot: Spot) -> Option<Spot> {
+    let before = spot.index.checked_sub(1).map(|index| Spot { index, ..spot });
+    let fork = before.and_then(|it| it.visit(state).region).map(|it| state.region(it));
+    if fork.is_some_and(|it| it.passed.contains(&spot.visit(state).element)) {
+        spot.index -= 1;
+    }
     loop {
         let branch = state.branch(spot.branch);
         let region = state.region(branch.region);

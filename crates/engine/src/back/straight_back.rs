@@ -114,7 +114,7 @@ pub(super) fn with_kept_ways<'v>(
 
 /// A visit, with those of its runs.
 pub(super) fn with_runs<'v>(state: &'v Instance, visit: &'v Visit) -> Vec<&'v Visit> {
-    if forks(state, visit) {
+    if state.forks_at(visit) {
         return vec![visit];
     }
     in_order(state, Instance::ROOT_BRANCH, visit).into_iter().map(|it| it.1).collect()
@@ -176,7 +176,7 @@ fn obstacle(
                     return otherwise;
                 }
                 // Directly after a fork, its branches have no decisions yet.
-                if !forks(state, it) {
+                if !state.forks_at(it) {
                     said.hear(ctx, branch, it);
                 }
             }
@@ -336,14 +336,10 @@ fn in_order<'a>(
             found.extend(path.iter().map(|visit| (*branch, visit)));
         }
     }
-    if !forks(state, visit) {
+    if !state.forks_at(visit) {
         found.rotate_left(1);
     }
     found
-}
-
-fn forks(state: &Instance, visit: &Visit) -> bool {
-    visit.region.is_some_and(|region| state.region(region).activity.is_none())
 }
 
 /// Decisions of people, as the next element on a way reads them.

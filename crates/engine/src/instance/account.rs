@@ -80,7 +80,7 @@ struct Seldom {
     came_back: BTreeMap<(ElementIndex, u32), u64>,
     /// Nodes that were undone when the flow went back by itself, and not passed since.
     asked_again: BTreeSet<ElementIndex>,
-    /// When an administrator passed over a node that has not opened since.
+    /// When an administrator last passed over a node.
     passed_over: BTreeMap<ElementIndex, u64>,
     /// When visits were last taken off a path.
     cut_at: u64,
@@ -448,9 +448,6 @@ impl Instance {
     fn enter_opening(&mut self, node: ElementIndex, chooses: bool) {
         let revision = self.revision;
         self.account.rested_at = revision;
-        if self.account.passed_over().any(|it| it.0 == node) {
-            self.account.seldom().passed_over.remove(&node);
-        }
         let opening = Arc::make_mut(&mut self.account.nodes).entry(node).or_default();
         (opening.at, opening.chosen_before) = (revision, opening.chosen_at);
         if chooses || opening.chosen_at == 0 {

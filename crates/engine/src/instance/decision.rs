@@ -74,6 +74,11 @@ impl Instance {
         combined(self.said_at(visit)).map(word)
     }
 
+    /// True if the token has split at a visit.
+    pub(crate) fn forks_at(&self, visit: &Visit) -> bool {
+        visit.region.is_some_and(|it| self.region(it).activity.is_none())
+    }
+
     fn said_on_the_way(&self, branch: LocalId) -> Vec<&Done> {
         self.said_before(branch, usize::MAX)
     }

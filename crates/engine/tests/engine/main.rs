@@ -21,6 +21,7 @@ mod rework_loops;
 mod straight_back;
 mod cashiers;
 mod interruptions;
+mod left_behind;
 mod waivers;
 mod owed_people;
 mod imported_files;

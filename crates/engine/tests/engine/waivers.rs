@@ -199,18 +199,22 @@ fn each_way_out_of_an_outdated_waiver_leads_to_the_payment() {
         family.caller("complete b user=bob; complete-job j $amount=900");
         family.caller(&way.replace("ID", &family.incident().to_string()));
         assert_eq!(family.state(), "pay", "{way}");
-        family.caller("set $amount=901");
-        assert_ne!(family.state(), "pay", "{way}");
+        let changed = family.caller("set $amount=901");
+        assert!(changed.starts_with('!') || family.state().contains(OUTDATED), "{way}");
     }
 }
 
 #[test]
 fn a_move_with_new_values_waives_again_by_name() {
     let process = format!("start s -> a\n{CFO} -> b\nuser b -> c\nuser c -> pay");
-    let mut family = moved_past(&process, IDLE);
-    says(&family.caller(&format!("reroute to=c {ADMIN} $amount=900")), OUTDATED);
-    family.caller("complete c user=cy");
-    assert_eq!(family.state(), "pay");
+    for (to, rest) in
+        [("b", "complete b user=bob; complete c user=cy"), ("c", "complete c user=cy")]
+    {
+        let mut family = moved_past(&process, IDLE);
+        says(&family.caller(&format!("reroute to={to} {ADMIN} $amount=900")), OUTDATED);
+        family.caller(rest);
+        assert_eq!(family.state(), "pay");
+    }
 }
 
 #[test]
@@ -264,11 +268,119 @@ fn a_waived_choice_is_for_the_values_of_its_time() {
     let process = format!(
         "start s -> x\nxor x -> a [= amount > 1000], j default\n{CFO} -> j\njob j -> k\njob k -> pay\n{PAY}"
     );
-    let mut family = Family::start(&process, IDLE);
-    family.members[0].may_stop = true;
+    let mut family = may_stop(&process);
     family.caller("complete-job j $amount=2000");
     family
         .caller(&format!("mend #{} skip {ADMIN}; complete-job k $amount=90000", family.incident()));
     says(&family.state(), "amount has changed since x was decided");
     says(&family.state(), "retry this incident to ask again (that does the work of j, k again)");
+}
+
+/// A step `k` says whether the amount is big. Only then is the CFO asked.
+fn with_check(step: &str) -> String {
+    format!(
+        "start s -> d\nuser d assignee=ines -> k\n{step}\nflow k -> b\nuser b -> x
+        xor x -> a [= big = true], c default\n{CFO} -> c\nuser c -> pay\n{PAY}"
+    )
+}
+
+fn may_stop(process: &str) -> Family {
+    let mut family = Family::start(process, IDLE);
+    family.members[0].may_stop = true;
+    family
+}
+
+#[test]
+fn a_move_past_a_result_names_the_guards_that_rest_on_it_and_is_for_the_values_of_its_time() {
+    let worker = "<serviceTask id='k' quorate:jobType='k'/>".to_owned();
+    for step in [computes("k", "big", "amount > 1000"), worker] {
+        for (amount, wanted) in [(100, "pay"), (9000, "administrator waived k; correct to k,")] {
+            let mut family = may_stop(&with_check(&step));
+            let moved = family.caller(&format!("reroute to=b {ADMIN} $big=false"));
+            says(&moved, "without the results of k, the request may get past a");
+            family.caller(&format!("complete b user=bob $amount={amount}; complete c user=cy"));
+            says(&family.state(), wanted);
+        }
+    }
+}
+
+#[test]
+fn a_step_that_is_done_after_all_needs_no_waiver() {
+    let mut family = may_stop(&with_check(&computes("k", "big", "amount > 1000")));
+    let rest = "complete b user=bob $amount=9000; complete c user=cy";
+    family.caller(&format!("reroute to=b {ADMIN}; {rest}; correct k {ADMIN}; complete b user=bob"));
+    assert_eq!(family.state(), "a");
+    family.caller("complete a user=cfo; complete c user=cy");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_guard_that_is_asked_needs_no_results_to_see_a_change() {
+    let mut family = may_stop(&with_check(&computes("k", "big", "amount > 1000")));
+    family.caller(&format!("reroute to=b {ADMIN} $big=true; complete b user=bob $amount=9000"));
+    family.caller("complete a user=cfo; complete c user=cy");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_skipped_job_is_waived_for_the_values_of_its_time() {
+    let mut family = may_stop(&with_check("<serviceTask id='k' quorate:jobType='k'/>"));
+    family.caller("complete d user=ines; fail-job k left=0");
+    family.caller(&format!("mend #{} skip {ADMIN} $big=false", family.incident()));
+    family.caller("complete b user=bob; complete c user=cy $amount=9000");
+    says(&family.state(), "amount has changed since an administrator waived k");
+}
+
+#[test]
+fn a_move_past_a_script_does_not_free_the_source_of_a_guarded_result() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> k\n{}\nflow k -> a
+        user a who=cfo +guarded=total -> c\nuser c -> pay\n{PAY}",
+        computes("k", "total", "amount * 2")
+    );
+    let mut family = may_stop(&process);
+    family.caller(&format!("complete d user=ines; return a user=cfo to=d; reroute to=a {ADMIN}"));
+    family.caller("complete a user=cfo; complete c user=cy $amount=9000");
+    says(&family.state(), "amount has changed since an administrator waived k");
+}
+
+#[test]
+fn a_reopening_names_a_refusal_in_another_branch() {
+    let process = format!(
+        "start s -> f\nand f -> a, l\n{CFO} -> j\nuser l -> m\nuser m -> j\nand j -> pay\n{PAY}"
+    );
+    let acts =
+        format!("start $amount=100; complete a user=cfo decision=reject; correct m reopen {ADMIN}");
+    says(&after(&process, &acts), "after its refusal, nobody will be asked at a");
+}
+
+#[test]
+fn a_waiver_stays_while_a_return_walks_only_another_branch_again() {
+    let process = format!(
+        "start s -> f\nand f -> b, a\nuser b assignee=bob back.outOfParallel=true -> j
+        {CFO} -> j\nand j -> pay\n{PAY}"
+    );
+    let mut family = may_stop(&process);
+    family.caller(&format!("reroute to=b siblings=cancel {ADMIN}"));
+    family.caller("return b user=bob to=initiator resubmit=replay siblings=keep");
+    family.caller("complete s user=ines $amount=900; complete b user=bob");
+    says(&family.state(), OUTDATED);
+}
+
+#[test]
+fn a_part_that_was_split_off_keeps_its_waiver_while_the_other_asks_the_node_again() {
+    let process = format!(
+        "start s -> f\nand f -> a, b\n{CFO} -> j\nuser b -> j\nand j -> c\nuser c -> pay\n{PAY}"
+    );
+    let mut family = may_stop(&process);
+    family.caller(&format!("complete a user=cfo; reroute to=c from=b siblings=keep {ADMIN}"));
+    family.caller("set $amount=900; complete c user=cy");
+    assert_ne!(family.members[0].nodes(), ["pay"]);
+    assert!(
+        family.members[0]
+            .instance
+            .activities()
+            .keys()
+            .all(|it| family.members[0].instance.job(*it).is_none())
+    );
 }

@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FieldAccess};
 
+use super::steps;
 use crate::account::rests::{self, Changed};
-use crate::account::{Entry, Point, called, calls, choices, still_to_come, tokens, way};
-use crate::back::{Spot, rules_of};
+use crate::account::{Entry, Point, called, calls, choices, derived, still_to_come, tokens, way};
+use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::{BackEvent, BackKind, DebtKind, Event};
-use crate::instance::Instance;
+use crate::instance::{Decision, Instance};
 use crate::key::LocalId;
 use crate::rejection::Rejection;
 
@@ -41,20 +42,27 @@ fn places_of(state: &Instance, branch: Option<LocalId>) -> Vec<Point> {
     own.map(|it| it.1).collect()
 }
 
-/// The waivers by which the flow has come to a branch, or anywhere. Once it has taken a line before a node again,
-/// the file decides whether that is asked.
+/// The waivers by which the flow has come to a branch, or anywhere. One ends when the flow comes to its node again,
+/// or when lines leave that out.
 fn in_force(ctx: &Ctx<'_>, to: Option<LocalId>, places: &[Point]) -> Vec<Waiver> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let mut waivers = Vec::from_iter(state.account().passed_over());
-    let Some(first) = waivers.iter().map(|it| it.1).min() else { return waivers };
-    let mut left = BTreeMap::new();
-    for visit in way::current(definition, state, to).into_iter().map(|it| it.visit(state)) {
-        let at = left.entry(visit.element).or_insert(0);
-        *at = visit.left.max(*at);
-    }
-    for (element, left) in left.into_iter().filter(|it| it.1 > first) {
-        let ahead = still_to_come(definition, &[Point::Out(element)]);
-        waivers.retain(|(node, at)| left < *at || !ahead.contains(node));
+    for spot in way::current(definition, state, to) {
+        let visit = spot.visit(state);
+        waivers.retain(|&(node, at)| {
+            let is_left_out = |choice: &Decision| {
+                let taken = choice.flows.iter().map(|it| Point::In(definition.flow(*it).target));
+                visit.left.max(visit.gave) > at
+                    && !is_behind(ctx, &[Point::Out(visit.element)], node)
+                    && is_behind(ctx, &Vec::from_iter(taken), node)
+            };
+            let is_asked = || {
+                derived::entered_at(state, spot) >= at
+                    || visit.done.as_ref().is_some_and(|it| it.revision > at)
+            };
+            !(node == visit.element && is_asked())
+                && !visit.decision.as_ref().is_some_and(is_left_out)
+        });
     }
     let ahead = still_to_come(definition, places);
     waivers.retain(|it| !ahead.contains(&it.0));
@@ -62,7 +70,7 @@ fn in_force(ctx: &Ctx<'_>, to: Option<LocalId>, places: &[Point]) -> Vec<Waiver>
 }
 
 /// True if a node guards a variable, or anything that the file makes of it.
-fn is_at_stake(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+pub(super) fn is_at_stake(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     ctx.model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false))
 }
 
@@ -75,7 +83,11 @@ fn would_see(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
 }
 
 /// The changes that outdate a waiver. A variable that had no value counts only if it belongs to the request.
-fn changes(ctx: &Ctx<'_>, to: Option<LocalId>, (node, at): Waiver) -> Vec<Changed> {
+fn changes(
+    ctx: &Ctx<'_>,
+    (to, places): (Option<LocalId>, &[Point]),
+    (node, at): Waiver,
+) -> Vec<Changed> {
     let state = ctx.state();
     let since = state.account().waived_at(DebtKind::Value, at).unwrap_or(at);
     let mut all = rests::changed(state, Instance::ROOT_BRANCH, since, 0);
@@ -88,7 +100,8 @@ fn changes(ctx: &Ctx<'_>, to: Option<LocalId>, (node, at): Waiver) -> Vec<Change
         let is_of_request = it.was_set()
             || rests::is_field_of_start(ctx.model, &it.name)
             || rules_of(ctx, node).guarded.iter().any(|name| **name == *it.name);
-        (is_of_request && is_at_stake(ctx, node, &it.name))
+        let is_missed = || steps::hides_from_guard(ctx, node, &it.name, places);
+        (is_of_request && (is_at_stake(ctx, node, &it.name) || is_missed()))
             || (it.is_submitted(ctx)
                 && (would_see(ctx, node, &it.name) || is_at_stake(ctx, node, &it.name)))
     });
@@ -105,12 +118,14 @@ pub(crate) fn outdated(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
 
 /// The same for tokens at these places.
 pub(crate) fn outdated_at(ctx: &Ctx<'_>, to: Option<LocalId>, places: &[Point]) -> Vec<Entry> {
-    let start = Spot { branch: Instance::ROOT_BRANCH, index: 0 };
     let entries = in_force(ctx, to, places).into_iter().filter_map(|(element, at)| {
-        let names = changes(ctx, to, (element, at)).into_iter().map(|it| it.name.to_string());
+        let names =
+            changes(ctx, (to, places), (element, at)).into_iter().map(|it| it.name.to_string());
         let names = Vec::from_iter(names);
-        let entry = || Entry::new(DebtKind::Value, ctx.state(), start, at);
-        (!names.is_empty()).then(|| Entry { element, names, ..entry() })
+        (!names.is_empty()).then(|| Entry {
+            names,
+            ..Entry::without_visit(DebtKind::Value, ctx.state(), element, at)
+        })
     });
     entries.collect()
 }

@@ -110,6 +110,10 @@ impl History {
                 .is_some_and(|count| self.records[count..].iter().all(|it| it.is_undone))
     }
 
+    pub(super) fn is_left_behind(&self) -> bool {
+        self.is_left_behind
+    }
+
     /// The variables that have other values than those for which it is waived.
     pub(super) fn changed_since_waiver<'v>(
         &'v self,

@@ -224,7 +224,9 @@ impl<'a> Case<'a> {
         }
         if history.is_waived() {
             let changed = history.changed_since_waiver(&self.values.now);
-            let mut changed = changed.filter(|_| !self.file.is_draft(node));
+            // The oracle does not tell the parts of a split flow apart, and one of them may ask the node.
+            let mut changed =
+                changed.filter(|_| !self.file.is_draft(node) && !history.is_left_behind());
             return changed
                 .find_map(|it| self.had_to_see(node, it))
                 .map_or(Ok(()), |law| self.breach(law, node, "{} was waived for other values"));
