@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, Throw};
+use bpmn::{Element, ElementIndex, ElementKind, Expression, FlowIndex, Text, Throw, Trigger};
 use expr::Value;
 
-use super::interrupted::left_behind;
+use super::interrupted::{self, left_behind};
 use super::{
     Point, calls, can_approve, can_reach, goes_out, has_effect, locals, refusals, rests, way,
 };
@@ -259,6 +259,9 @@ impl LeftOut {
         let ahead =
             |from: &[Point], wall| entered(can_reach(definition, from.iter().copied(), wall));
         let [own, other] = [taken, others].map(|from| ahead(from, Some(visit.element)));
+        let set_off =
+            Vec::from_iter(near.iter().flat_map(|it| set_off_by(ctx, *it)).map(Point::In));
+        near.extend(entered(way::reach_until(definition, set_off, is_wall)));
         near.extend(own.difference(&other).flat_map(|it| terminated_by(ctx, *it)));
         if own.difference(&other).any(|it| left_behind::has_thrown(ctx, *it)) {
             near.extend(left_behind::around(ctx, visit));
@@ -310,6 +313,44 @@ impl LeftOut {
             || self.near.iter().chain(&self.far).any(is_guarding)
             || (self.refuses && made.iter().any(|it| is_guarded(ctx, it)))
     }
+}
+
+/// The events and handlers that what an element throws may set off.
+fn set_off_by(ctx: &Ctx<'_>, thrower: ElementIndex) -> Vec<ElementIndex> {
+    let throws = interrupted::throws_of(ctx.element(thrower));
+    let catches = |it: &Element, throw: &Throw| {
+        let triggers = match &it.kind {
+            ElementKind::StartEvent(start) if it.parent.is_some() => start.triggers.as_slice(),
+            ElementKind::BoundaryEvent { catch, .. } | ElementKind::CatchEvent(catch) => {
+                &catch.triggers
+            }
+            _ => &[],
+        };
+        let hears = |trigger: &Trigger| match (throw, trigger) {
+            (
+                Throw::Signal { name: Text::Literal(one), .. },
+                Trigger::Signal { name: Text::Literal(other), .. },
+            ) => one == other,
+            (Throw::Signal { .. }, Trigger::Signal { .. })
+            | (Throw::Escalation { .. }, Trigger::Escalation(_))
+            | (Throw::Error { .. }, Trigger::Error(_)) => true,
+            _ => false,
+        };
+        triggers.iter().any(hears)
+            || (matches!(throw, Throw::Compensation { .. }) && it.extras().is_for_compensation)
+    };
+    // An error or an escalation is caught around its thrower.
+    let is_near = |it: &Element, throw: &Throw| {
+        let scope = match &it.kind {
+            ElementKind::BoundaryEvent { host, .. } => Some(*host),
+            _ => it.parent.and_then(|it| ctx.element(it).parent),
+        };
+        matches!(throw, Throw::Signal { .. } | Throw::Compensation { .. })
+            || scope.is_none_or(|scope| ctx.model.around(thrower).any(|it| it == scope))
+    };
+    let is_set_off =
+        |it: &Element| throws.iter().any(|throw| catches(it, throw) && is_near(it, throw));
+    all(ctx).filter(|it| !throws.is_empty() && is_set_off(ctx.element(*it))).collect()
 }
 
 /// The tasks and calls that a terminate end has broken off.

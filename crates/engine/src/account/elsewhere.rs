@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 
 use super::{
-    Entry, Point, called, calls, can_approve, can_reach, has_effect, refusals, rests,
+    Entry, Point, called, calls, can_approve, can_reach, choices, has_effect, refusals, rests,
     still_to_come, tokens, way,
 };
 use crate::back::rules_of;
@@ -142,6 +142,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
         !is_free
     });
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
+    nodes.extend(undone(ctx, branch, element));
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
     nodes.extend(about_to_refuse(ctx, branch));
     // Another token may still bring a temporary step to a node that this one has passed.
@@ -178,6 +179,23 @@ pub(super) fn asked_again(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
         !rules_of(ctx, *node).guarded.is_empty()
             || matches!(ctx.element(*node).kind, ElementKind::CallActivity(_))
     })
+}
+
+/// The nodes whose say a return or a retract has undone, and that some work waits for. That say may have set the
+/// work off. A payment waits for all of them, other work for those whose guarded values have changed since.
+fn undone(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<ElementIndex> {
+    let state = ctx.state();
+    let is_awaited = |&(node, (visit, at)): &(ElementIndex, (u32, u64))| {
+        let has_passed = |it: &Visit| {
+            it.element == node && it.number >= visit && (it.done.is_some() || it.left > 0)
+        };
+        let is_guarded = |it: &rests::Changed| choices::concerns(ctx, node, &it.name, false);
+        ctx.model.is_main(node)
+            && (calls::leads_to_payment(ctx, work)
+                || rests::changed(state, branch, at, 0).iter().any(is_guarded))
+            && !state.visits_that_stand().iter().any(|it| has_passed(it.1))
+    };
+    state.lost_says().filter(is_awaited).map(|it| it.0).collect()
 }
 
 /// The approvals of other values that no token is on its way to renew.
@@ -227,6 +245,7 @@ pub(super) fn may_hold_up(ctx: &Ctx<'_>) -> bool {
             || !about_to_refuse(ctx, Instance::ROOT_BRANCH).is_empty()
     };
     asked_again(ctx).next().is_some()
+        || ctx.state().lost_says().next().is_some()
         || !ctx.state().kept().is_empty()
         || (ctx.state().account().may_have_refusal() && has_refusal())
 }

@@ -12,7 +12,7 @@ use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 
 use super::words::is_approval;
 use super::{
-    Entry, Point, called, calls, choices, has_effect, pays, refusals, rests, waivers, way,
+    Entry, Point, called, calls, choices, derived, has_effect, pays, refusals, rests, waivers, way,
 };
 use crate::REJECT;
 use crate::approval::{self, vote};
@@ -29,6 +29,8 @@ struct Interrupted<'a> {
     element: Option<ElementIndex>,
     /// The region visit of its flow, if it has one.
     region: Option<LocalId>,
+    /// From when on the event was waited for, if no visit inside says so.
+    since: u64,
     at: u64,
     triggers: &'a [Trigger],
 }
@@ -66,11 +68,17 @@ fn interrupted<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
             && it.left == 0
             && !ctx.model.is_main(it.element)
     };
+    let is_scope = matches!(ctx.element(visit.element).kind, ElementKind::SubProcess { .. });
+    let since = if is_scope && element == Some(visit.element) {
+        derived::entered_at(state, spot) + 1
+    } else {
+        at
+    };
     (!triggers.iter().all(is_thrown) || visits_in(ctx, region, at).iter().any(throws_beside))
-        .then_some(Interrupted { element, region, at, triggers })
+        .then_some(Interrupted { element, region, since, at, triggers })
 }
 
-fn throws_of(element: &Element) -> &[Throw] {
+pub(super) fn throws_of(element: &Element) -> &[Throw] {
     match &element.kind {
         ElementKind::EndEvent(end) => &end.throws,
         ElementKind::ThrowEvent(throws) => throws,
@@ -179,7 +187,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     let (state, own) = (ctx.state(), visits_in(ctx, it.region, it.at));
     let all = state.visits_that_stand();
     let is_date = it.triggers.iter().any(|it| matches!(it, Trigger::Timer(Timer::Date(_))));
-    let began = if is_date { 0 } else { own.iter().map(|it| it.gave).min().unwrap_or(it.at) };
+    let began = if is_date { 0 } else { own.iter().map(|it| it.gave).fold(it.since, u64::min) };
     let open = own.iter().filter(|it| it.left == 0 && it.done.is_none() && it.region.is_none());
     let open = open.map(|it| it.element).chain(it.element.filter(|_| it.region.is_none()));
     let guards = |node: ElementIndex| match ctx.element(node).kind {
@@ -226,6 +234,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let whole = Interrupted {
         element: None,
         region: Some(Instance::ROOT_REGION),
+        since: u64::MAX,
         at: u64::MAX,
         triggers: &[],
     };

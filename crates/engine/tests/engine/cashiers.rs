@@ -154,3 +154,25 @@ fn a_payment_before_the_line_of_a_refusal_stops_until_that_is_settled() {
         assert_eq!(family.state(), "completed e");
     });
 }
+
+#[test]
+fn a_payment_that_an_approval_has_set_off_waits_once_that_is_undone() {
+    let process = "start s -> f\nand f -> a, w\nuser a who=cfo +guarded=amount -> t
+        throw t signal=S here -> b\nuser b who=bob -> e
+        catch w signal=S here -> z\nuser z who=zed -> pay\njob pay pays=true -> e\nend e";
+    let has_job = |family: &Family| {
+        let instance = &family.members[0].instance;
+        instance.activities().keys().any(|it| instance.job(*it).is_some())
+    };
+    for acts in [
+        "return b user=bob to=a $amount=9000; complete z user=zed",
+        "return b user=bob to=a; complete z user=zed",
+        "complete z user=zed; return b user=bob to=a",
+    ] {
+        let mut family = Family::start(process, IDLE);
+        family.caller(&format!("complete a user=cfo; {acts}"));
+        assert!(!has_job(&family), "{acts}");
+        family.caller("complete a user=cfo; complete b user=bob");
+        assert!(has_job(&family), "{acts}");
+    }
+}

@@ -370,3 +370,15 @@ fn the_result_of_a_payment_does_not_lead_back_to_it() {
         assert_eq!(state_after(&process, acts), "completed e");
     }
 }
+
+#[test]
+fn a_timer_around_an_ad_hoc_sub_process_does_not_answer_for_a_guard_that_is_asked_again() {
+    let process = "start s -> p
+        <adHocSubProcess id='p'><extensionElements><zeebe:adHoc activeElementsCollection='= [\"a\",\"b\"]'/></extensionElements>
+        user a who=cfo +guarded=amount\nuser b who=bob\n</adHocSubProcess>
+        flow p -> pay\nboundary t on=p duration=PT1H -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete a user=cfo; set $amount=9000; wait 3700000");
+    says(&family.state(), "a lacks the approval");
+}

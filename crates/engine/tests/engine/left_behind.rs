@@ -1,9 +1,9 @@
-//! A guard in a branch that the flow has gone on without was left out for the values of that time.
+//! Guards that the flow has gone on without: in a branch that was cut off, or behind something that was not thrown.
 
 use crate::owed_people::{after, says};
 use crate::rework_loops::{CFO, state_after};
 
-const REST: &str = "job pay pays=true -> e\nend e";
+const REST: &str = "job pay pays=true -> e\nend e outcome=e";
 
 /// Beside the CFO, a branch ends the sub-process unless `goes_on` holds.
 fn with_shortcut(first: &str, goes_on: &str, ending: &str) -> String {
@@ -58,5 +58,26 @@ fn another_guard_may_approve_for_one_that_lost_a_race() {
             let acts = format!("start $amount=100; {MIA}complete b user=bob $amount=900");
             says(&after(&process, &acts), wanted);
         }
+    }
+}
+
+#[test]
+fn a_gateway_has_left_out_what_its_other_way_would_set_off() {
+    let refuses = |event: &str| {
+        format!(
+            "start s -> x\nxor x -> t [= amount > 1000], a default\nthrow t {event} -> a\n{CFO} -> b
+            sub p event {{\nstart ps {event} -> no\nend no outcome=no rejected\n}}"
+        )
+    };
+    let undoes = "start s -> r\ntask r -> x\nboundary u on=r compensate=a\nuser a who=cfo +guarded=amount undoes
+        xor x -> t [= amount > 1000], b default\nthrow t compensate -> b";
+    for (process, first, wanted) in [
+        (refuses("signal=S here"), "complete a user=cfo; ", "rejected no"),
+        (refuses("escalation=S"), "complete a user=cfo; ", "rejected no"),
+        (undoes.to_owned(), "", "a"),
+    ] {
+        let process = format!("{process}\nuser b assignee=bob -> pay\n{REST}");
+        let raised = state_after(&process, &format!("{first}complete b user=bob $amount=9000"));
+        assert!(raised.split(", ").any(|it| it == wanted), "{raised} in {process}");
     }
 }

@@ -80,6 +80,11 @@ impl Instance {
         self.people()?.lost_says.get(&node).copied()
     }
 
+    /// The same for all nodes.
+    pub(crate) fn lost_says(&self) -> impl Iterator<Item = (ElementIndex, (u32, u64))> {
+        self.people().into_iter().flat_map(|it| &it.lost_says).map(|(node, it)| (*node, *it))
+    }
+
     pub(crate) fn detour(&self) -> Option<Detour> {
         self.people()?.detour
     }
