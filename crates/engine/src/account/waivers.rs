@@ -5,12 +5,13 @@ mod steps;
 
 use std::collections::BTreeSet;
 
-use bpmn::{Element, ElementIndex, ElementKind};
+use bpmn::ElementIndex;
 
 use self::values::is_behind;
 pub(crate) use self::values::{
     check_writes, covers, is_outdated, outdated, outdated_at, resting_on,
 };
+use super::way::is_decision;
 use super::{
     Entry, Point, calls, can_approve, choices, refusals, rests, still_to_come, tokens, way,
 };
@@ -95,9 +96,11 @@ fn for_new_values(
     tokens: &[(LocalId, Point)],
     debts: &mut Vec<Waived>,
 ) {
-    let mut earlier = outdated_at(ctx, None, &Vec::from_iter(tokens.iter().map(|it| it.1)));
-    earlier.retain(|it| it.names.iter().any(|it| ctx.state().changed_at(it) > before.revision()));
-    debts.extend(earlier.iter().map(|it| named(ctx, it)));
+    let earlier = outdated_at(ctx, None, &Vec::from_iter(tokens.iter().map(|it| it.1)));
+    let mut names = earlier.iter().flat_map(|it| &it.names);
+    if names.any(|it| ctx.state().changed_at(it) > before.revision()) {
+        debts.extend(earlier.iter().map(|it| named(ctx, it)));
+    }
 }
 
 /// Names a node that is not done, if people decide there or guards rest on its results.
@@ -115,10 +118,6 @@ fn pass_over(ctx: &mut Ctx<'_>, element: ElementIndex, what: &str, debts: &mut V
     };
     ctx.warn(WAIVED, Some(element), format!("this is waived: {told}"));
     debts.push(Waived { kind: DebtKind::Decision, element, id: 0 });
-}
-
-fn is_decision(element: &Element) -> bool {
-    matches!(element.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
 }
 
 /// Waives failed work that is skipped, and the approvals that are given for other values than those written.

@@ -319,6 +319,11 @@ pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet
     found.into_iter().map(Point::element).collect()
 }
 
+/// True for an element at which people decide, here or in a called process.
+pub(super) fn is_decision(element: &bpmn::Element) -> bool {
+    matches!(element.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+}
+
 /// True for an element whose work goes out, or at which a person pays.
 pub(crate) fn has_effect(element: &bpmn::Element) -> bool {
     goes_out(&element.kind) || pays(element)

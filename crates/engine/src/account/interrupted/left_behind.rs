@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, Repeat};
 
 use super::{event_behind, has_approved, interrupted, stands_for, throws_of};
+use crate::account::way::is_decision;
 use crate::account::{Point, choices, rests, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
@@ -22,13 +23,15 @@ pub(in crate::account) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<st
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let Some(whole) = gone_on_from(ctx, spot) else { return Vec::new() };
     let (around, next) = (whole.visit(state), after(state, whole));
-    if deciding(state, whole).any(|it| reads_values(ctx, it) && cuts_off(ctx, it)) {
+    let mut nodes = not_passed(ctx, spot, whole);
+    if nodes.is_empty()
+        || deciding(state, whole).any(|it| reads_values(ctx, it) && cuts_off(ctx, it))
+    {
         return Vec::new();
     }
     let at = if around.left > 0 && !state.forks_at(around) { around.left } else { next.gave };
     let standing = state.visits_that_stand();
     let later = standing.iter().map(|it| it.1).filter(|it| it.gave >= at);
-    let mut nodes = not_passed(ctx, spot, whole);
     nodes.retain(|node| {
         state.account().passed_over().all(|it| it.0 != *node || it.1 < visit.gave)
             && stands_for(ctx, *node, later.clone().map(|it| it.element))
@@ -44,13 +47,16 @@ pub(in crate::account) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<st
     changed.into_iter().map(|it| it.name).collect()
 }
 
-/// The elements that were left behind in the fork or sub-process of a choice, or before a join.
+/// The tasks and calls that were left behind in the fork or sub-process of a choice, or before a join.
 pub(in crate::account) fn around(ctx: &Ctx<'_>, choice: &Visit) -> Vec<ElementIndex> {
     let state = ctx.state();
     let spots = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
     let left = spots.filter_map(|spot| Some((spot, gone_on_from(ctx, spot)?)));
+    let left = left.flat_map(|(spot, whole)| {
+        not_passed(ctx, spot, whole).into_iter().map(move |it| (it, whole))
+    });
     let own = left.filter(|it| deciding(state, it.1).any(|it| std::ptr::eq(it, choice)));
-    own.flat_map(|(spot, whole)| not_passed(ctx, spot, whole)).collect()
+    own.map(|it| it.0).collect()
 }
 
 /// True for an element that has thrown something, which may have ended its sub-process.
@@ -128,7 +134,7 @@ fn reads_values(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     read.any(|it| ![DECISION, DECISIONS, ACTIVATION_COUNT].contains(&&**it))
 }
 
-/// The elements that a token at a visit would still have come to in a fork or sub-process.
+/// The tasks and calls that a token at a visit would still have come to in a fork or sub-process.
 fn not_passed(ctx: &Ctx<'_>, spot: Spot, whole: Spot) -> Vec<ElementIndex> {
     let (around, next) = (whole.visit(ctx.state()).element, after(ctx.state(), whole).element);
     let is_wall = |it: Point| {
@@ -136,7 +142,8 @@ fn not_passed(ctx: &Ctx<'_>, spot: Spot, whole: Spot) -> Vec<ElementIndex> {
             || matches!(ctx.element(it.element()).kind, ElementKind::BoundaryEvent { .. })
     };
     let ahead = way::reach_until(ctx.model.definition(), places_at(ctx, spot), is_wall).into_iter();
-    ahead.filter(|it| matches!(it, Point::In(_))).map(Point::element).collect()
+    let nodes = ahead.filter(|it| matches!(it, Point::In(_))).map(Point::element);
+    nodes.filter(|it| is_decision(ctx.element(*it))).collect()
 }
 
 /// Where the tokens of the last visit of a branch were. Those that have made a visit inside it don't count.

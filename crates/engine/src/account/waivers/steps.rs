@@ -17,7 +17,8 @@ use crate::model;
 /// The guarding nodes behind a step, if the file reads or guards a result of that.
 pub(super) fn guards_resting_on(ctx: &Ctx<'_>, step: ElementIndex) -> Vec<ElementIndex> {
     let results = results_of(ctx, step);
-    if !ctx.model.used_names().iter().any(|it| results.contains(*it)) || !calls::has_guards(ctx) {
+    let is_used = || ctx.model.used_names().iter().any(|it| results.contains(*it));
+    if results.is_empty() || !is_used() || !calls::has_guards(ctx) {
         return Vec::new();
     }
     let guards = |it: &ElementIndex| {

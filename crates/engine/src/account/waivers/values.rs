@@ -47,6 +47,9 @@ fn places_of(state: &Instance, branch: Option<LocalId>) -> Vec<Point> {
 fn in_force(ctx: &Ctx<'_>, to: Option<LocalId>, places: &[Point]) -> Vec<Waiver> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let mut waivers = Vec::from_iter(state.account().passed_over());
+    if waivers.is_empty() {
+        return waivers;
+    }
     for spot in way::current(definition, state, to) {
         let visit = spot.visit(state);
         waivers.retain(|&(node, at)| {
