@@ -63,8 +63,9 @@ fn in_force(ctx: &Ctx<'_>, to: Option<LocalId>, places: &[Point]) -> Vec<Waiver>
                 derived::entered_at(state, spot) >= at
                     || visit.done.as_ref().is_some_and(|it| it.revision > at)
             };
-            !(node == visit.element && is_asked())
-                && !visit.decision.as_ref().is_some_and(is_left_out)
+            let has_ended = (node == visit.element && is_asked())
+                || visit.decision.as_ref().is_some_and(is_left_out);
+            !has_ended
         });
     }
     let ahead = still_to_come(definition, places);

@@ -103,7 +103,9 @@ fn long_family(processes: &[Process]) {
     let mut states: Vec<usize> =
         variants.iter().map(|it| sound(it, EVERYBODY, bounds(2)).states).collect();
     for (place, variant) in variants.iter().enumerate() {
-        let deeper = Bounds { states_max: LONG_STATES_MIN, ..bounds(3) };
+        let others = states.iter().sum::<usize>() - states[place];
+        let states_max = LONG_STATES_MIN.saturating_sub(others).max(STATES_MIN);
+        let deeper = Bounds { states_max, ..bounds(3) };
         states[place] = states[place].max(sound(variant, &["cy"], deeper).states);
         if states.iter().sum::<usize>() >= LONG_STATES_MIN {
             return;
