@@ -114,13 +114,13 @@ impl History {
         self.is_left_behind
     }
 
-    /// The variables that have other values than those for which it is waived.
+    /// The variables that have other values than those for which it was last waived.
     pub(super) fn changed_since_waiver<'v>(
         &'v self,
         now: &'v Variables,
     ) -> impl Iterator<Item = &'v Arc<str>> {
         let changed = now.iter().filter(|(name, value)| self.waived_for.get(*name) != Some(value));
-        changed.map(|it| it.0).filter(|_| self.is_waived())
+        changed.map(|it| it.0).filter(|_| !self.waived_for.is_empty())
     }
 
     /// The newest record that is not undone.

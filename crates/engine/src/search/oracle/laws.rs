@@ -251,8 +251,12 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// On the way that the file draws for a refusal, the steps of that node are not owed.
+    /// On the way that the file draws for a refusal, the steps of that node are not owed. Nor are they by a part of
+    /// the flow that does not wait for the node.
     fn judge_steps(&self, node: ElementIndex, is_refused: bool) -> Result<(), Breach> {
+        if self.memory.nodes.get(&node).is_some_and(|it| it.history.is_left_behind()) {
+            return Ok(());
+        }
         let steps =
             self.memory.steps.iter().filter(|it| it.inserted.element == node && !is_refused);
         // In a split flow, a step that is inserted later waits for the other part.

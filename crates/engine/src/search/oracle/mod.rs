@@ -180,10 +180,9 @@ impl Oracle<'_> {
         let file = &self.files[memory.file];
         // To ask again after a late change could pay again, and a waived node has no visit to go back to.
         let may_stop = || {
-            let mut nodes = family.iter().flat_map(|it| it.nodes.values());
-            family.iter().any(|it| it.has_late_change)
-                || nodes
-                    .any(|it| it.history.changed_since_waiver(&memory.values.now).next().is_some())
+            family
+                .iter()
+                .any(|it| it.has_late_change || it.has_waiver_for_other(&memory.values.now))
         };
         let breach = |law, node, message| Err(Breach { law, node: file.id(node).into(), message });
         match (fact, &moment.writer) {
@@ -276,6 +275,13 @@ impl Memory {
             Event::Back(fact) => self.note_back(fact, moment),
             _ => {}
         }
+    }
+
+    /// In a split flow, a waiver holds for one part although the other has come to its node.
+    fn has_waiver_for_other(&self, values: &Variables) -> bool {
+        let all = self.nodes.values().map(|it| &it.history);
+        let mut holding = all.filter(|it| self.is_split || it.is_waived());
+        holding.any(|it| it.changed_since_waiver(values).next().is_some())
     }
 
     fn node(&mut self, node: ElementIndex) -> &mut Node {

@@ -180,3 +180,21 @@ fn a_move_past_a_call_waives_what_was_approved_there_after_it_was_broken_off() {
          correct pay reopen user=root groups=admin reason=search",
     );
 }
+
+/// The initiator has the request, and the token of `b` was moved into a part of its own.
+const SPLIT: &str = "start by=ines $amount=100
+    return a user=ann to=initiator resubmit=replay siblings=keep
+    reroute to=a from=b siblings=keep user=root groups=admin reason=search";
+
+#[test]
+fn a_part_that_does_not_wait_for_a_node_does_not_wait_for_its_step() {
+    let acts =
+        "insert before=b who=cy user=ann reason=search\ncomplete a user=ann decision=approve";
+    leads_to(&["s", "pay"], "fork, guarded", &format!("{SPLIT}\n{acts}"));
+}
+
+#[test]
+fn a_part_may_stop_for_its_waiver_while_the_other_comes_to_the_node() {
+    let acts = "correct pay $amount=900 user=root groups=admin reason=search\ncomplete s user=ines $amount=100";
+    leads_to(&["a", "pay"], "fork, guarded", &format!("{SPLIT}\n{acts}"));
+}
