@@ -15,8 +15,8 @@ pub(super) struct History {
     records: Vec<Record>,
     /// Set if an administrator has waived it: the number of records at that time.
     waived_after: Option<usize>,
-    /// The values at that time.
-    waived_for: Arc<Variables>,
+    /// The values for which it was waived, and waived again. The newest come last.
+    waived_for: Vec<Arc<Variables>>,
     /// True if that move has split the flow, so that a part of it never waits for this.
     is_left_behind: bool,
 }
@@ -97,8 +97,12 @@ impl History {
     }
 
     pub(super) fn waive(&mut self, splits: bool, values: &Arc<Variables>) {
+        if !self.is_waived() {
+            self.waived_for.clear();
+        }
+        self.waived_for.retain(|it| it != values);
+        self.waived_for.push(values.clone());
         self.is_left_behind |= splits;
-        self.waived_for = values.clone();
         self.waived_after = Some(self.records.len());
     }
 
@@ -114,13 +118,8 @@ impl History {
         self.is_left_behind
     }
 
-    /// The variables that have other values than those for which it was last waived.
-    pub(super) fn changed_since_waiver<'v>(
-        &'v self,
-        now: &'v Variables,
-    ) -> impl Iterator<Item = &'v Arc<str>> {
-        let changed = now.iter().filter(|(name, value)| self.waived_for.get(*name) != Some(value));
-        changed.map(|it| it.0).filter(|_| !self.waived_for.is_empty())
+    pub(super) fn waived_for(&self) -> &[Arc<Variables>] {
+        &self.waived_for
     }
 
     /// The newest record that is not undone.

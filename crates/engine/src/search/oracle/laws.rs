@@ -223,13 +223,7 @@ impl<'a> Case<'a> {
             return Ok(());
         }
         if history.is_waived() {
-            let changed = history.changed_since_waiver(&self.values.now);
-            // The oracle does not tell the parts of a split flow apart, and one of them may ask the node.
-            let mut changed =
-                changed.filter(|_| !self.file.is_draft(node) && !history.is_left_behind());
-            return changed
-                .find_map(|it| self.had_to_see(node, it))
-                .map_or(Ok(()), |law| self.breach(law, node, "{} was waived for other values"));
+            return self.judge_waiver(node, history);
         }
         match if self.memory.is_split { history.last_passing() } else { history.standing() } {
             None => self.breach(Law::NobodyIsOwed, node, "{} has not approved"),
@@ -248,6 +242,20 @@ impl<'a> Case<'a> {
                 node,
                 "the process that {} called was not approved",
             ),
+        }
+    }
+
+    /// The oracle does not tell the parts of a split flow apart, and one of them may ask the node.
+    fn judge_waiver(&self, node: ElementIndex, history: &History) -> Result<(), Breach> {
+        let unseen = |then: &Arc<Variables>| {
+            let mut changed = self.values.now.iter().filter(|it| then.get(it.0) != Some(it.1));
+            changed.find_map(|it| self.had_to_see(node, it.0))
+        };
+        let laws: Option<Vec<Law>> = history.waived_for().iter().map(unseen).collect();
+        let counts = !self.file.is_draft(node) && !history.is_left_behind();
+        match laws.and_then(|mut it| it.pop()).filter(|_| counts) {
+            Some(law) => self.breach(law, node, "{} was waived for other values"),
+            None => Ok(()),
         }
     }
 

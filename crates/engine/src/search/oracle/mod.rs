@@ -281,7 +281,8 @@ impl Memory {
     fn has_waiver_for_other(&self, values: &Variables) -> bool {
         let all = self.nodes.values().map(|it| &it.history);
         let mut holding = all.filter(|it| self.is_split || it.is_waived());
-        holding.any(|it| it.changed_since_waiver(values).next().is_some())
+        let differs = |then: &Arc<Variables>| **then != *values || *then != self.values.now;
+        holding.any(|it| it.waived_for().last().is_some_and(differs))
     }
 
     fn node(&mut self, node: ElementIndex) -> &mut Node {

@@ -198,3 +198,14 @@ fn a_part_may_stop_for_its_waiver_while_the_other_comes_to_the_node() {
     let acts = "correct pay $amount=900 user=root groups=admin reason=search\ncomplete s user=ines $amount=100";
     leads_to(&["a", "pay"], "fork, guarded", &format!("{SPLIT}\n{acts}"));
 }
+
+#[test]
+fn a_called_process_pays_only_a_value_that_was_waived() {
+    let (name, admin) =
+        ("payment in the called process, guarded", "user=root groups=admin reason=search");
+    let waived = format!("start by=ines $amount=100\ncorrect c {admin}");
+    let approved = "deliver the start of called\n[2] complete b user=bob decision=approve";
+    leads_to(&["c", "pay"], name, &format!("{waived}\nset $amount=900\n{approved}"));
+    let again = format!("correct c $amount=900 {admin}\n[2] complete-job pay");
+    leads_to(&["c"], name, &format!("{waived}\n{approved}\n{again}"));
+}
