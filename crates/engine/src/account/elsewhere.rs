@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 
 use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 
+use super::way::is_decision;
 use super::{
     Entry, Point, called, calls, can_approve, can_reach, choices, has_effect, refusals, rests,
     still_to_come, tokens, way,
@@ -166,8 +167,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     let decides_before_fork = |at: &Point| {
         let Point::In(node) = *at else { return false };
         let is_before = |fork: &ElementIndex| still_to_come(definition, &[*at]).contains(fork);
-        matches!(ctx.element(node).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
-            && forks.iter().any(is_before)
+        is_decision(ctx.element(node)) && forks.iter().any(is_before)
     };
     others.reach.iter().any(|at| nodes.contains(&at.element()) || decides_before_fork(at))
         || refusals.iter().any(|it| it.may_be_read_at(ctx, &others.tokens, Some(&others.reach)))

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 
+use super::way::is_decision;
 use super::words::is_approval;
 use super::{
     Entry, Point, called, calls, choices, derived, has_effect, pays, refusals, rests, waivers, way,
@@ -208,7 +209,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     };
     let decides = |node: &ElementIndex| {
         let source = ctx.element(*node);
-        matches!(source.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+        is_decision(source)
             && ctx.model.is_main(*node)
             && !pays(source)
             && is_inside(ctx, *node, it.element)

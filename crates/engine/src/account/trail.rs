@@ -7,8 +7,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex};
+use bpmn::{ElementIndex, Expression, FlowIndex};
 
+use super::way::is_decision;
 use super::{Point, can_approve};
 use crate::back::Spot;
 use crate::command::Variables;
@@ -128,8 +129,7 @@ fn asks_more(ctx: &Ctx<'_>, visit: &Visit) -> bool {
             .any(|it| can_approve(definition, Point::In(definition.flow(**it).target), Some(node)))
     };
     let all = (0u32..).map(ElementIndex).zip(&definition.elements);
-    let mut nodes = all
-        .filter(|it| matches!(it.1.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_)));
+    let mut nodes = all.filter(|it| is_decision(it.1));
     nodes.any(|(node, _)| !avoids(&taken, node) && avoids(&others, node))
 }
 

@@ -7,6 +7,7 @@ use expr::Value;
 
 use super::{Cause, Names, Recount, Retry, entered_at, is_over};
 use crate::account::choices::{self, LeftOut};
+use crate::account::way::is_decision;
 use crate::account::{Entry, Point, calls, can_approve, can_reach, has_effect, waivers};
 use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
@@ -187,10 +188,7 @@ impl Recount<'_, '_> {
         if let Some(at) = account.waived_at(DebtKind::Value, visit.gave) {
             return self.changed_since(at).any(|it| concerns(&it));
         }
-        let decides = matches!(
-            self.ctx.element(node).kind,
-            ElementKind::UserTask(_) | ElementKind::CallActivity(_)
-        );
+        let decides = is_decision(self.ctx.element(node));
         let opened = account.opening(node).map(|it| it.at).filter(|it| *it < visit.gave);
         let since = cause.undone_at.map(|it| it.max(opened.unwrap_or(0)));
         cause.sources.iter().chain(&cause.changed).any(concerns)
