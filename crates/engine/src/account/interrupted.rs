@@ -3,7 +3,7 @@
 //! That silence is for the values at the time of the event. And it is no answer of somebody who has had a say, and
 //! is to be asked again: the event did not wait for them anew.
 
-pub(super) mod left_behind;
+pub(crate) mod left_behind;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,9 +12,7 @@ use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 
 use super::way::is_decision;
 use super::words::is_approval;
-use super::{
-    Entry, Point, called, calls, choices, derived, has_effect, pays, refusals, rests, waivers, way,
-};
+use super::{Entry, Point, called, calls, derived, has_effect, pays, refusals, waivers, way};
 use crate::REJECT;
 use crate::approval::{self, vote};
 use crate::back::{Spot, rules_of};
@@ -151,35 +149,6 @@ fn has_approved(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     !pays(ctx.element(visit.element))
         && (visit.done.as_deref().is_some_and(approves)
             || visit.called.iter().any(|it| called::inside(ctx, *it, has_any) == Some(true)))
-}
-
-/// The guarded variables that have changed since a boundary event ended a visit, once the flow has come to what
-/// the approval of that is for. Somebody else who guards them may have approved behind the event.
-pub(super) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<str>> {
-    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let (node, later) = (visit.element, &state.branch(spot.branch).path[spot.index + 1..]);
-    if visit.left > 0
-        || event_behind(ctx, spot).and_then(|_| interrupted(ctx, spot)).is_none()
-        || later.iter().any(|it| it.element == node)
-    {
-        return Vec::new();
-    }
-    let standing = state.visits_that_stand();
-    let since = standing.iter().map(|it| it.1).filter(|it| it.gave > visit.gave);
-    let is_approved = |name: &str| {
-        since
-            .clone()
-            .any(|it| choices::concerns(ctx, it.element, name, false) && has_approved(ctx, it))
-    };
-    let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
-    let mut changed = rests::changed(state, spot.branch, visit.gave.max(waived), 0);
-    changed.retain(|it| {
-        it.was_set()
-            && choices::concerns(ctx, node, &it.name, false)
-            && !is_approved(&it.name)
-            && stands_for(ctx, node, since.clone().map(|it| it.element))
-    });
-    changed.into_iter().map(|it| it.name).collect()
 }
 
 /// The nodes that were still to come, and that had refused or lost their say while the event was waited for. A date

@@ -15,7 +15,7 @@ mod trail;
 pub(crate) mod own_lines;
 pub(crate) mod rests;
 mod times;
-mod interrupted;
+pub(crate) mod interrupted;
 pub(crate) mod choices;
 mod derived;
 pub(crate) mod locals;

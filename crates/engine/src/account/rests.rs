@@ -491,7 +491,6 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
             names.extend(of_people(ctx, spot.branch, visit.element));
         }
         names.extend(times::outdated_by(ctx, spot.branch, visit));
-        names.extend(interrupted::changed_since(ctx, spot));
         names.extend(interrupted::left_behind::changed_since(ctx, spot));
         // Beside the flow, people are asked again only for what is guarded.
         let counts = |name: &str| {

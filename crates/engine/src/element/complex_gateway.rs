@@ -14,7 +14,7 @@ use crate::flow::join_passing::Passings;
 use crate::key::LocalId;
 
 /// The name by which the condition reads how many tokens wait.
-pub(crate) const ACTIVATION_COUNT: &str = "activationCount";
+const ACTIVATION_COUNT: &str = "activationCount";
 
 /// The choice is made when the branch leaves the gateway.
 pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {

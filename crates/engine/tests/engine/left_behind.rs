@@ -1,5 +1,8 @@
-//! Guards that the flow has gone on without: in a branch that was cut off, or behind something that was not thrown.
+//! Guards that the flow has gone on without: past an event, in a branch that was cut off, or behind something that
+//! was not thrown.
 
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
 use crate::owed_people::{after, says};
 use crate::rework_loops::{CFO, state_after};
 
@@ -80,4 +83,90 @@ fn a_gateway_has_left_out_what_its_other_way_would_set_off() {
         let raised = state_after(&process, &format!("{first}complete b user=bob $amount=9000"));
         assert!(raised.split(", ").any(|it| it == wanted), "{raised} in {process}");
     }
+}
+
+const BUY: &str = "user b assignee=bob -> pay";
+const LATE: &str = "wait 3600001";
+
+#[test]
+fn an_event_has_led_past_a_guard_for_the_values_of_its_time() {
+    let on_task = |event: &str| format!("start s -> m\nuser m -> a\nboundary t on=m {event} -> b");
+    let in_sub_process = "start s -> p\nsub p -> a {\nstart ps -> m\nuser m -> pe\nend pe\n}
+        boundary t on=p duration=PT1H -> b";
+    let at_gateway = "start s -> g\nevents g -> o, t\ncatch o signal=objection -> a
+        catch t duration=PT1H -> b";
+    for (first, event, again) in [
+        (on_task("duration=PT1H"), LATE, "m"),
+        (on_task("error=E"), "error m code=E user=mia", "m"),
+        (in_sub_process.to_owned(), LATE, "m"),
+        (at_gateway.to_owned(), LATE, "g"),
+    ] {
+        let process = format!("{first}\n{CFO} -> b\n{BUY}\n{REST}");
+        let with =
+            |acts: &str| state_after(&process, &format!("{event}; complete b user=bob{acts}"));
+        assert_eq!(with(""), "pay", "{process}");
+        assert_eq!(with(" $note=1"), "pay", "{process}");
+        assert_eq!(with(" $amount=900"), again, "{process}");
+    }
+}
+
+#[test]
+fn an_event_has_not_led_past_a_guard_that_is_still_to_come_or_on_a_line_back() {
+    let ahead = format!(
+        "start s -> m\nuser m -> n\nuser n -> k\nuser k -> a\nboundary t on=m duration=PT1H -> k
+        {CFO} -> pay\n{REST}"
+    );
+    let acts = format!("{LATE}; complete k user=kim $amount=900; complete a user=cfo");
+    assert_eq!(state_after(&ahead, &acts), "pay");
+    let back = format!(
+        "start s -> x\nxor x -> a [= amount > 1000], m default\n{CFO} -> m\nuser m -> y
+        xor y -> x [= decision = \"reject\"], b default\nboundary t on=m duration=PT1H -> b\n{BUY}\n{REST}"
+    );
+    assert_eq!(state_after(&back, &format!("{LATE}; complete b user=bob $amount=200")), "pay");
+}
+
+#[test]
+fn a_completion_condition_has_ended_the_run_of_a_guard() {
+    let process = format!(
+        "start s -> r\nsub r -> b {{
+        <multiInstanceLoopCharacteristics><extensionElements><zeebe:loopCharacteristics inputCollection='= [1, 2]' inputElement='it'/></extensionElements><completionCondition>= numberOfCompletedInstances = 1</completionCondition></multiInstanceLoopCharacteristics>
+        start rs -> g\nxor g -> a [= it = 1], m default\n{CFO} -> z\nuser m -> z\nend z\n}}\n{BUY}\n{REST}"
+    );
+    assert_eq!(state_after(&process, &format!("{MIA}complete b user=bob")), "pay");
+    assert_eq!(state_after(&process, &format!("{MIA}complete b user=bob $amount=900")), "a, m");
+}
+
+#[test]
+fn an_event_sub_process_pays_no_other_value_than_the_replaced_guard_had() {
+    for (bob, change, wanted) in [
+        ("", "", "pay"),
+        ("", " $amount=900", "amount has changed since a"),
+        ("+guarded=amount", " $amount=900", "pay"),
+    ] {
+        let process = format!(
+            "start s -> a\n{CFO} -> z\nend z outcome=z\nsub p event {{\nstart ps duration=PT1H -> b
+            user b assignee=bob {bob} -> pay\n{REST}\n}}"
+        );
+        let mut family = Family::start(&process, IDLE);
+        family.members[0].may_stop = wanted != "pay";
+        family.caller(&format!("{LATE}; complete b user=bob{change}"));
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_reroute_can_not_keep_the_branches_of_a_fork_that_it_does_not_pass() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> f\nand f -> a, law\n{CFO} -> j
+        user law who=law back.outOfParallel=true -> j\nand j -> pay\n{REST}"
+    );
+    let reroute = |siblings: &str| {
+        let acts = format!(
+            "start by=ines $amount=100; complete d user=ines; return law user=law to=d siblings=keep; \
+             reroute from=d to=law siblings={siblings} user=root groups=admin reason=r"
+        );
+        after(&process, &acts)
+    };
+    says(&reroute("keep"), "go on only if the flow passes f");
+    says(&reroute("cancel"), "WAIVED");
 }

@@ -120,3 +120,17 @@ fn a_guard_is_named_if_the_new_version_lacks_what_has_left_it_out() {
     let labelled = flagged("t").replace("[= big]", "[= amount > 1000]");
     assert_eq!(waived(&labelled, start, &gated), [""; 0]);
 }
+
+#[test]
+fn a_guard_is_named_if_the_new_version_lacks_what_has_cut_it_off() {
+    let rest = "user a who=cfo +guarded=amount -> b\nuser b who=bob -> e\nend e";
+    let told =
+        ["a: the new version lacks what has left out a, so a change can't lead there any more"];
+    let late = "start by=ines $amount=5\nwait 3600001";
+    for (first, host) in [("start s -> a", "a"), ("start s -> m\nuser m -> a", "m")] {
+        let plain = format!("{first}\n{rest}");
+        let timed = format!("{plain}\nboundary t on={host} duration=PT1H -> b");
+        assert_eq!(waived(&timed, late, &timed), [""; 0]);
+        assert_eq!(waived(&timed, late, &plain), told, "{timed}");
+    }
+}

@@ -1,43 +1,45 @@
-//! The flow can also go on without a branch by itself: a terminate end or something that is thrown ends its
-//! sub-process, or a join does not wait for it. It does not matter which. The guards that the branch has not passed
-//! were left out for the values of that time.
+//! The flow can go on without a guard although no value has decided that: an event leads past it, a terminate end
+//! or something that is thrown ends its sub-process, or a join or a completion condition does not wait for it. It
+//! does not matter which. The guard was left out for the values of that time.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, Repeat};
+use bpmn::{ElementIndex, ElementKind};
 
-use super::{event_behind, has_approved, interrupted, stands_for, throws_of};
+use super::{
+    event_behind, has_approved, interrupted, is_inside, stands_for, throws_of, without_events,
+};
+use crate::account::choices::LeftOut;
 use crate::account::way::is_decision;
 use crate::account::{Point, choices, rests, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::element::complex_gateway::ACTIVATION_COUNT;
+use crate::element::event_sub_process;
 use crate::event::DebtKind;
 use crate::instance::{DECISION, Instance, Place, Visit};
+use crate::key::LocalId;
 
-/// The guarded variables that have changed since the flow went on without the branch that ends with a visit, once
-/// it has come to what those guards are for. Another guard may approve in their place. If values have decided
-/// about the branch, that choice is made again instead.
+/// The nodes that the flow has gone on without, from one visit on.
+struct LeftBehind {
+    nodes: Vec<ElementIndex>,
+    /// The branch that went on.
+    branch: LocalId,
+    at: u64,
+}
+
+/// The guarded variables that have changed since the flow went on without the nodes at and behind a visit, once it
+/// has come to what those are for. Another guard may approve in their place.
 pub(in crate::account) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<str>> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let Some(whole) = gone_on_from(ctx, spot) else { return Vec::new() };
-    let (around, next) = (whole.visit(state), after(state, whole));
-    let mut nodes = not_passed(ctx, spot, whole);
-    if nodes.is_empty()
-        || deciding(state, whole).any(|it| reads_values(ctx, it) && cuts_off(ctx, it))
-    {
-        return Vec::new();
-    }
-    let at = if around.left > 0 && !state.forks_at(around) { around.left } else { next.gave };
+    let Some(LeftBehind { mut nodes, branch, at }) = left_at(ctx, spot) else { return Vec::new() };
     let standing = state.visits_that_stand();
-    let later = standing.iter().map(|it| it.1).filter(|it| it.gave >= at);
-    nodes.retain(|node| {
-        state.account().passed_over().all(|it| it.0 != *node || it.1 < visit.gave)
-            && stands_for(ctx, *node, later.clone().map(|it| it.element))
-    });
+    let later = standing.iter().map(|it| it.1);
+    let later = later.filter(|it| it.gave >= at && !std::ptr::eq(*it, visit));
+    nodes.retain(|node| stands_for(ctx, *node, later.clone().map(|it| it.element)));
     let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
-    let mut changed = rests::changed(state, whole.branch, at.max(waived), 0);
+    let mut changed = rests::changed(state, branch, at.max(waived), 0);
     changed.retain(|it| {
         let guards = |node: ElementIndex| choices::concerns(ctx, node, &it.name, false);
         it.was_set()
@@ -45,6 +47,90 @@ pub(in crate::account) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<st
             && !later.clone().any(|it| guards(it.element) && has_approved(ctx, it))
     });
     changed.into_iter().map(|it| it.name).collect()
+}
+
+/// All nodes that the flow has gone on without.
+pub(crate) fn nodes(ctx: &Ctx<'_>) -> BTreeSet<ElementIndex> {
+    let way = way::current(ctx.model.definition(), ctx.state(), None);
+    way.into_iter().filter_map(|it| left_at(ctx, it)).flat_map(|it| it.nodes).collect()
+}
+
+/// Leaves out the nodes that have been waived since.
+fn left_at(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let found = by_event(ctx, spot).or_else(|| in_replaced_flow(ctx, spot));
+    let mut found = found.or_else(|| with_branch(ctx, spot))?;
+    found
+        .nodes
+        .retain(|node| state.account().passed_over().all(|it| it.0 != *node || it.1 < visit.gave));
+    Some(found).filter(|it| !it.nodes.is_empty())
+}
+
+/// Those that an event from outside has led past, at an activity or at an event-based gateway.
+fn by_event(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
+    let (state, definition, visit) = (ctx.state(), ctx.model.definition(), spot.visit(ctx.state()));
+    let (node, source) = (visit.element, ctx.element(visit.element));
+    let next = state.branch(spot.branch).path.get(spot.index + 1)?;
+    let (others, at) = if matches!(source.kind, ElementKind::EventBasedGateway { .. }) {
+        let events = source.outgoing.iter().map(|it| definition.flow(*it).target);
+        let others = events.filter(|it| *it != next.element).map(Point::In);
+        (others.collect(), next.gave.max(next.left))
+    } else {
+        // An error of a task is thrown by a person.
+        let is_task = matches!(source.kind, ElementKind::UserTask(_));
+        let is_ended = visit.left == 0 && event_behind(ctx, spot).is_some();
+        if !is_ended || (!is_task && interrupted(ctx, spot).is_none()) {
+            return None;
+        }
+        (vec![Point::Out(node)], visit.gave)
+    };
+    if comes_again(state, spot) {
+        return None;
+    }
+    let ordinary = without_events(ctx, others.iter().copied());
+    let ahead = way::still_to_come(definition, &others);
+    let left_out = LeftOut::between(ctx, visit, &[Point::In(next.element)], &others);
+    let behind = left_out.near().iter().copied();
+    let behind = behind.filter(|it| ahead.contains(it) && ordinary.contains(&Point::In(*it)));
+    let inside = choices::all(ctx).filter(|it| is_inside(ctx, *it, Some(node)));
+    let nodes = behind.chain(inside).filter(|it| is_decision(ctx.element(*it)));
+    Some(LeftBehind { nodes: nodes.chain([node]).collect(), branch: spot.branch, at })
+}
+
+/// Those of a branch that ends with a visit. If values have decided about the branch, that choice is made again
+/// instead.
+fn with_branch(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
+    let (state, whole) = (ctx.state(), gone_on_from(ctx, spot)?);
+    let (around, next) = (whole.visit(state), after(state, whole));
+    let at = if around.left > 0 && !state.forks_at(around) { around.left } else { next.gave };
+    let nodes = not_passed(ctx, spot, whole);
+    let inside = || state.visits_in(Vec::from_iter(around.region));
+    (!nodes.is_empty() && !inside().iter().any(|it| cuts_off_by_value(ctx, it.1)))
+        .then_some(LeftBehind { nodes, branch: whole.branch, at })
+}
+
+/// Those of a flow that an event sub-process has replaced, from its last visit on.
+fn in_replaced_flow(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
+    let state = ctx.state();
+    if !is_last(state, spot) {
+        return None;
+    }
+    let scopes = outwards(state, spot).map(|it| state.region(state.branch(it.branch).region));
+    let mut beside = scopes.flat_map(|it| &it.branches).copied();
+    let is_own = |id: LocalId| state.branches_around(spot.branch).any(|it| it == id);
+    let branch = beside.find(|it| event_sub_process::stands_in(ctx, *it) && !is_own(*it))?;
+    let event = interrupted(ctx, Spot { branch, index: 0 })?;
+    let ahead = without_events(ctx, places_at(ctx, spot)).into_iter();
+    let nodes = ahead.filter(|it| matches!(it, Point::In(_))).map(Point::element);
+    let nodes =
+        nodes.filter(|it| is_decision(ctx.element(*it)) && is_inside(ctx, *it, event.element));
+    Some(LeftBehind { nodes: nodes.collect(), branch, at: event.at })
+}
+
+/// True if a branch has not come beyond a visit.
+fn is_last(state: &Instance, spot: Spot) -> bool {
+    let branch = state.branch(spot.branch);
+    spot.index + 1 == branch.path.len() && !matches!(branch.at, Place::Merged(_) | Place::Away)
 }
 
 /// The tasks and calls that were left behind in the fork or sub-process of a choice, or before a join.
@@ -64,19 +150,17 @@ pub(in crate::account) fn has_thrown(ctx: &Ctx<'_>, element: ElementIndex) -> bo
     ctx.state().visits(element) > 0 && !throws_of(ctx.element(element)).is_empty()
 }
 
-/// True for a join, and for a choice without which nothing would have been thrown.
-fn cuts_off(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+/// True for a choice that reads more than decisions, and without which nothing would have been thrown.
+fn cuts_off_by_value(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     let (definition, outgoing) = (ctx.model.definition(), &ctx.element(visit.element).outgoing);
-    let Some(choice) = visit.decision.as_ref().filter(|_| condition_of(ctx, visit).is_none())
-    else {
-        return true;
-    };
+    let Some(choice) = &visit.decision else { return false };
     let ahead = |is_taken: bool| {
         let flows = outgoing.iter().filter(|it| choice.flows.contains(it) == is_taken);
         let from = flows.map(|it| Point::In(definition.flow(*it).target));
         way::can_reach(definition, from, Some(visit.element))
     };
-    ahead(true).difference(&ahead(false)).any(|it| has_thrown(ctx, it.element()))
+    choices::read_at(ctx, visit.element).any(|it| ![DECISION, DECISIONS].contains(&&**it))
+        && ahead(true).difference(&ahead(false)).any(|it| has_thrown(ctx, it.element()))
 }
 
 fn after(state: &Instance, spot: Spot) -> &Visit {
@@ -92,23 +176,27 @@ fn deciding(state: &Instance, whole: Spot) -> impl Iterator<Item = &Visit> {
 
 /// The fork or sub-process behind which the flow has gone on, if a branch in it has not come beyond a visit.
 fn gone_on_from(ctx: &Ctx<'_>, spot: Spot) -> Option<Spot> {
-    let (state, branch) = (ctx.state(), ctx.state().branch(spot.branch));
-    if spot.index + 1 < branch.path.len() || matches!(branch.at, Place::Merged(_) | Place::Away) {
+    let state = ctx.state();
+    if !is_last(state, spot) {
         return None;
     }
-    let later = |it: &Spot| &state.branch(it.branch).path[it.index + 1..];
-    let outer = |it: &Spot| visit_around(state, *it);
-    let mut all = std::iter::successors(outer(&spot), outer).skip_while(|it| later(it).is_empty());
-    let whole = all.next()?;
-    let comes_again = |it: Spot| later(&it).iter().any(|v| v.element == it.visit(state).element);
-    // The condition that ends the runs of an activity is followed as a choice.
-    let ends_early = matches!(&ctx.element(whole.visit(state).element).extras().repeat,
-        Some(Repeat::MultiInstance(runs)) if runs.completion.is_some());
-    let is_own = match event_behind(ctx, whole) {
-        Some(_) => interrupted(ctx, whole).is_none(),
-        None => !ends_early,
-    };
-    (is_own && !comes_again(whole) && !all.any(comes_again)).then_some(whole)
+    let has_gone_on = |it: &Spot| it.index + 1 < state.branch(it.branch).path.len();
+    let whole = outwards(state, spot).find(has_gone_on)?;
+    let is_own = event_behind(ctx, whole).and_then(|_| interrupted(ctx, whole)).is_none();
+    (is_own && !comes_again(state, whole)).then_some(whole)
+}
+
+/// True if the flow has come to the element of a visit once more, or to one around it.
+fn comes_again(state: &Instance, spot: Spot) -> bool {
+    outwards(state, spot).any(|at| {
+        let later = &state.branch(at.branch).path[at.index + 1..];
+        later.iter().any(|it| it.element == at.visit(state).element)
+    })
+}
+
+/// A visit and those around it.
+fn outwards(state: &Instance, spot: Spot) -> impl Iterator<Item = Spot> {
+    std::iter::successors(Some(spot), |it| visit_around(state, *it))
 }
 
 /// The visit that has opened the region of another.
@@ -117,21 +205,6 @@ fn visit_around(state: &Instance, spot: Spot) -> Option<Spot> {
     let branch = state.region(region).parent?;
     let index = state.branch(branch).path.iter().rposition(|it| it.region == Some(region))?;
     Some(Spot { branch, index })
-}
-
-fn condition_of<'a>(ctx: &Ctx<'a>, join: &Visit) -> Option<&'a Expression> {
-    match &ctx.element(join.element).kind {
-        ElementKind::ComplexGateway { activation } => Some(activation),
-        _ => None,
-    }
-}
-
-/// True for a choice of lines, or a join, that reads more than decisions.
-fn reads_values(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let lines = visit.decision.iter().flat_map(|_| choices::read_at(ctx, visit.element));
-    let mut read =
-        lines.chain(condition_of(ctx, visit).into_iter().flat_map(|it| ctx.model.read_by(it)));
-    read.any(|it| ![DECISION, DECISIONS, ACTIVATION_COUNT].contains(&&**it))
 }
 
 /// The tasks and calls that a token at a visit would still have come to in a fork or sub-process.

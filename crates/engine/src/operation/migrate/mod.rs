@@ -48,6 +48,7 @@ pub(crate) fn step(
     let indexes = migration.indexes(ctx.model.definition(), model.definition()).map_err(refusal)?;
     let versions = Versions { old: ctx.model, new: &model, indexes: &indexes };
     check_votes(&versions, before).map_err(refusal)?;
+    let left_behind = crate::account::interrupted::left_behind::nodes(&ctx);
     let closed = versions.close(&mut ctx).map_err(refusal)?;
     crate::back::effects::migration::check(&mut ctx, before, &model, &indexes).map_err(refusal)?;
     if before.suspension().is_some() && !closed.is_empty() {
@@ -59,7 +60,7 @@ pub(crate) fn step(
     check_nodes(&versions, ctx.state(), version).map_err(refusal)?;
     check_calls(&versions, ctx.state()).map_err(refusal)?;
     let (by, reason) = (act.operator.user.clone(), act.reason.clone());
-    let Waivers { dropped, passed } = versions.waivers(before);
+    let Waivers { dropped, passed, left_behind } = versions.waivers(before, &left_behind);
     waived::tell(&mut ctx, &by, dropped);
     ctx.emit(InstanceMigrated { version, indexes: indexes.clone(), by: by.clone(), reason });
     waived::tell(&mut ctx, &by, passed);
@@ -69,6 +70,8 @@ pub(crate) fn step(
     let second = stepper.run(&model, ctx.state(), &|ctx| {
         ctx.kept_timers = kept_timers.clone();
         ctx.on_failure = OnFailure::Incident;
+        let lost = waived::no_longer_left_behind(ctx, &left_behind);
+        waived::tell(ctx, &by, lost);
         crate::data::fields::calculate::renew(ctx);
         versions.renew_inputs(ctx, before).map_err(refusal)?;
         versions.open(ctx, &closed);

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use bpmn::{Definition, ElementIndex, ElementKind, FlowIndex};
 
 use super::waits::Versions;
+use crate::account::interrupted::left_behind;
 use crate::ctx::{Ctx, Warning};
 use crate::event::{Automatic, DebtKind, DebtsWaived, Waived};
 use crate::flow::reach;
@@ -25,6 +26,8 @@ pub(super) struct Waivers {
     pub(super) dropped: Vec<Waiver>,
     /// At nodes of the new version.
     pub(super) passed: Vec<Waiver>,
+    /// The guards of the new version that the flow has gone on without. See [`no_longer_left_behind`].
+    pub(super) left_behind: Nodes,
 }
 
 /// One debt, as the trace and the plan name it.
@@ -52,9 +55,23 @@ pub(super) fn tell(ctx: &mut Ctx<'_>, by: &str, waivers: Vec<Waiver>) {
     }
 }
 
+/// The waivers for those of these guards of which the new version does not show that they were left behind.
+pub(super) fn no_longer_left_behind(ctx: &Ctx<'_>, guards: &Nodes) -> Vec<Waiver> {
+    let (file, still) = (ctx.model.definition(), left_behind::nodes(ctx));
+    guards.difference(&still).map(|it| out_of_reach(file, *it)).collect()
+}
+
+fn out_of_reach(file: &Definition, guard: ElementIndex) -> Waiver {
+    Waiver::of(file, (DebtKind::Decision, guard, 0), |id| {
+        format!(
+            "the new version lacks what has left out {id}, so a change can't lead there any more"
+        )
+    })
+}
+
 impl Versions<'_> {
-    /// Finds them. `state` is the instance before the migration.
-    pub(super) fn waivers(&self, state: &Instance) -> Waivers {
+    /// Finds them. `state` is the instance before the migration, which has left these nodes behind.
+    pub(super) fn waivers(&self, state: &Instance, left_behind: &Nodes) -> Waivers {
         let (old, new) = (self.old.definition(), self.new.definition());
         let mapped = |all: &Nodes| all.iter().filter_map(|it| self.indexes.element(*it)).collect();
         let before = Position::of(old, state, Some, |visit| not_taken(old, visit));
@@ -86,21 +103,16 @@ impl Versions<'_> {
         let passed = after.passed.iter().filter(|it| is_task(new, **it)).filter(is_new);
         let passed: Nodes = passed.copied().collect();
         let unfollowed = &(&self.unfollowed(state) - &after.ahead) - &passed;
-        let lost = |id: &str| {
-            format!(
-                "the new version lacks what has left out {id}, so a change can't lead there any more"
-            )
-        };
+        let left_behind = &(&self.unasked_guards(state, left_behind) - &after.ahead) - &passed;
+        let left_behind = &left_behind - &unfollowed;
         let passed = passed.iter().map(|it| Waiver::of(new, (DebtKind::Decision, *it, 0), told));
-        let unfollowed =
-            unfollowed.iter().map(|it| Waiver::of(new, (DebtKind::Decision, *it, 0), lost));
-        Waivers { dropped, passed: passed.chain(unfollowed).collect() }
+        let passed = passed.chain(unfollowed.iter().map(|it| out_of_reach(new, *it))).collect();
+        Waivers { dropped, passed, left_behind }
     }
 
     /// The guarding nodes of the new version that nobody was asked at, behind a result or a choice that it lacks.
     fn unfollowed(&self, state: &Instance) -> Nodes {
-        let (old, new, visits) =
-            (self.old.definition(), self.new.definition(), state.visits_that_stand());
+        let (old, visits) = (self.old.definition(), state.visits_that_stand());
         let is_lost = |visit: &&Visit| {
             let was_skipped =
                 visit.done.as_ref().is_some_and(|it| it.automatic == Some(Automatic::Skipped));
@@ -117,13 +129,21 @@ impl Versions<'_> {
             }
         };
         let lost = visits.iter().map(|it| it.1).filter(is_lost).map(|it| it.element).collect();
-        let asked = visits.iter().filter(|(_, it)| !it.decided.is_empty() || !it.called.is_empty());
-        let behind = &reached(old, lost, |_| false) - &asked.map(|it| it.1.element).collect();
+        self.unasked_guards(state, &reached(old, lost, |_| false))
+    }
+
+    /// Those among nodes of the old version that have not decided, and that guard in the new one.
+    fn unasked_guards(&self, state: &Instance, nodes: &Nodes) -> Nodes {
+        let (new, visits) = (self.new.definition(), state.visits_that_stand());
+        let asked = visits.iter().map(|it| it.1);
+        let asked = asked
+            .filter(|it| (it.done.is_some() && !it.decided.is_empty()) || !it.called.is_empty());
+        let unasked = nodes - &asked.map(|it| it.element).collect();
         let guards = |it: &ElementIndex| match &new.element(*it).kind {
             ElementKind::UserTask(task) => !task.rules().guarded.is_empty(),
             kind => matches!(kind, ElementKind::CallActivity(_)),
         };
-        behind.into_iter().filter_map(|it| self.indexes.element(it)).filter(guards).collect()
+        unasked.into_iter().filter_map(|it| self.indexes.element(it)).filter(guards).collect()
     }
 
     /// Decisions that stand at nodes which the new version lacks.
