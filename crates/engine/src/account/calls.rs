@@ -180,10 +180,14 @@ fn sends_in(ctx: &Ctx<'_>, model: &Model, counts: Such<'_>, depth: usize) -> boo
     })
 }
 
+/// The process that a call has started, or else would start.
+fn process_of(ctx: &Ctx<'_>, call: ElementIndex) -> Option<DefinitionRef> {
+    ctx.state().account().called(call).cloned().or_else(|| newest_called(ctx, ctx.model, call))
+}
+
 /// True if a change of a variable concerns the people of the process that a call starts.
 pub(super) fn rests_on(ctx: &Ctx<'_>, call: ElementIndex, name: &str, is_by_submit: bool) -> bool {
-    let called = ctx.state().account().called(call).cloned();
-    called.or_else(|| newest_called(ctx, ctx.model, call)).is_some_and(|called| {
+    process_of(ctx, call).is_some_and(|called| {
         is_guarded_below(
             ctx,
             (ctx.model, call),
@@ -224,7 +228,7 @@ pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, call: ElementIndex, name: &str) 
 /// True if a variable counts for a call even while it has no value: it is a field of either start, or the called
 /// process names it in `guarded`.
 pub(super) fn expects(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
-    let model = ctx.state().account().called(call).and_then(|it| ctx.library.model(it));
+    let model = process_of(ctx, call).and_then(|it| ctx.library.model(&it));
     rests::is_field_of_start(ctx.model, name)
         || model.is_some_and(|it| {
             let is_named =

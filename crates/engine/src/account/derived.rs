@@ -18,6 +18,7 @@ use expr::Value;
 
 use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
+use super::interrupted::left_behind::Missed;
 use super::{Entry, calls, rests, times, way};
 use crate::back::Spot;
 use crate::command::Variables;
@@ -73,7 +74,7 @@ fn followed(ctx: &Ctx<'_>) -> BTreeSet<Arc<str>> {
 }
 
 /// True for a variable whose first value is a change too: a node names it, or the start has left its field empty.
-fn is_expected(ctx: &Ctx<'_>, name: &str) -> bool {
+pub(super) fn is_expected(ctx: &Ctx<'_>, name: &str) -> bool {
     ctx.model.guarded().contains(name) || ctx.model.field(name).is_some_and(|it| !it.later)
 }
 
@@ -311,9 +312,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         let made = if is_over { self.results(step) } else { Vec::new() };
         self.values.forget_replaced(state, step.at);
         self.values.set(hidden);
-        if matches!(self.ctx.element(visit.element).kind, ElementKind::UserTask(_)) {
-            self.judge_guards(step);
-        }
+        self.judge_guards(step);
         if !made.is_empty() {
             self.values.set(made.clone());
             self.calculate(step);
@@ -322,15 +321,19 @@ impl<'w, 'a> Walk<'w, 'a> {
         made
     }
 
-    /// A task that guards a variable is asked again if that would have another value now.
+    /// A task that guards a variable is asked again if that would have another value now. So is one that the flow
+    /// has gone on without.
     fn judge_guards(&mut self, step: Step<'_>) {
         let (ctx, node) = (self.ctx, step.visit.element);
+        let is_task = matches!(ctx.element(node).kind, ElementKind::UserTask(_));
         let differing = self.values.differing(ctx.state(), step.spot.branch);
-        let guarded = differing.filter(|(name, it)| {
-            it.is_known() && it.through.contains(*name) && rests::guards(ctx, node, name)
+        let made = differing.filter(|(name, it)| it.is_known() && it.through.contains(*name));
+        let guarded = made.filter_map(|(name, it)| {
+            let own = (is_task && rests::guards(ctx, node, name)).then_some(node);
+            Some((own.or_else(|| Missed::at(ctx, step.spot)?.guard_of(ctx, name))?, it.clone()))
         });
-        for cause in guarded.map(|it| it.1.clone()).collect::<Vec<_>>() {
-            self.judge(step, Some(cause), &LeftOut::of(node));
+        for (guard, cause) in guarded.collect::<Vec<_>>() {
+            self.judge(step, Some(cause), &LeftOut::of(guard));
         }
     }
 

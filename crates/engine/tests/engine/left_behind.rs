@@ -155,6 +155,50 @@ fn an_event_sub_process_pays_no_other_value_than_the_replaced_guard_had() {
 }
 
 #[test]
+fn a_guard_that_was_left_behind_covers_first_values_and_sources() {
+    let total = "eval v do==amount*2 result=total";
+    let mapped = "sub p -> b {
+        <extensionElements><zeebe:ioMapping><zeebe:input source='= amount' target='sum'/></zeebe:ioMapping></extensionElements>
+        start ps -> a\nuser a who=cfo +guarded=sum -> pe\nend pe\n}";
+    let guard = |name: &str| format!("user a who=cfo +guarded={name} -> b");
+    for (first, change) in [
+        (format!("start s -> m\nuser m -> a\n{}", guard("iban")), "$iban=1"),
+        (format!("start s -> v\n{total} -> m\nuser m -> a\n{}", guard("total")), "$amount=900"),
+        (format!("start s -> m\nuser m -> v\n{total} -> a\n{}", guard("total")), "$amount=900"),
+        (format!("start s -> m\nuser m -> p\n{mapped}"), "$amount=900"),
+    ] {
+        let process = format!("{first}\nboundary t on=m duration=PT1H -> b\n{BUY}\n{REST}");
+        let with = |change| state_after(&process, &format!("{LATE}; complete b user=bob {change}"));
+        assert_eq!(with("$note=1"), "pay", "{process}");
+        assert_eq!(with(change), "m", "{process}");
+    }
+}
+
+#[test]
+fn a_guard_before_an_event_does_not_approve_for_one_that_it_has_ended() {
+    let process = format!(
+        "start s -> m\nuser m who=mia +guarded=amount -> a\n{CFO} -> b
+        boundary t on=a duration=PT1H -> b\n{BUY}\n{REST}"
+    );
+    let acts = format!("{MIA}{LATE}; complete b user=bob $amount=900; complete m user=mia");
+    assert_eq!(state_after(&process, &acts), "a");
+}
+
+#[test]
+fn only_the_last_round_has_left_a_guard_behind() {
+    let process = format!(
+        "start s -> p\nsub p -> b {{\nstart ps -> a\n{CFO} -> pe\nend pe
+        sub q event {{\nstart qs duration=PT1H -> qe\nend qe\n}}\n}}\nuser b assignee=bob -> x
+        xor x -> fix [= decision = \"reject\"], pay default\nuser fix assignee=ines -> p\n{REST}"
+    );
+    let acts = format!(
+        "{LATE}; complete b user=bob decision=reject; complete fix user=ines $amount=900; {LATE}; \
+         complete b user=bob"
+    );
+    assert_eq!(state_after(&process, &acts), "pay");
+}
+
+#[test]
 fn a_reroute_can_not_keep_the_branches_of_a_fork_that_it_does_not_pass() {
     let process = format!(
         "start s -> d\nuser d assignee=ines -> f\nand f -> a, law\n{CFO} -> j

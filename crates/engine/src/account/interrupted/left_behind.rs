@@ -12,7 +12,7 @@ use super::{
 };
 use crate::account::choices::LeftOut;
 use crate::account::way::is_decision;
-use crate::account::{Point, choices, rests, way};
+use crate::account::{Point, calls, choices, derived, rests, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
@@ -24,27 +24,53 @@ use crate::key::LocalId;
 /// The nodes that the flow has gone on without, from one visit on.
 struct LeftBehind {
     nodes: Vec<ElementIndex>,
-    /// The branch that went on.
-    branch: LocalId,
+    /// The first visit with which it went on.
+    next: Spot,
     at: u64,
 }
 
-/// The guarded variables that have changed since the flow went on without the nodes at and behind a visit, once it
-/// has come to what those are for. Another guard may approve in their place.
+/// Such nodes once the flow has come to what they are for.
+pub(in crate::account) struct Missed {
+    left: LeftBehind,
+    /// The nodes behind them at which people have approved since.
+    approvers: Vec<ElementIndex>,
+}
+
+impl Missed {
+    /// Those at and behind a visit.
+    pub(in crate::account) fn at(ctx: &Ctx<'_>, spot: Spot) -> Option<Self> {
+        let (state, mut left) = (ctx.state(), left_at(ctx, spot)?);
+        let mut later = Vec::from_iter(state.visits_that_stand().into_iter().map(|it| it.1));
+        later.retain(|it| it.gave >= left.at && !std::ptr::eq(*it, spot.visit(state)));
+        left.nodes.retain(|node| stands_for(ctx, *node, later.iter().map(|it| it.element)));
+        let next = [Point::In(left.next.visit(state).element)];
+        let behind = way::still_to_come(ctx.model.definition(), &next);
+        later.retain(|it| behind.contains(&it.element) && has_approved(ctx, it));
+        Some(Self { left, approvers: later.iter().map(|it| it.element).collect() })
+    }
+
+    /// One of them that guards a variable, unless another guard has approved in its place.
+    pub(in crate::account) fn guard_of(&self, ctx: &Ctx<'_>, name: &str) -> Option<ElementIndex> {
+        let guards = |node: &ElementIndex| choices::concerns(ctx, *node, name, false);
+        self.left.nodes.iter().copied().find(guards).filter(|_| !self.approvers.iter().any(guards))
+    }
+}
+
+/// The variables that have changed since the flow went on without the nodes at and behind a visit, and that those
+/// guard, if only as a source.
 pub(in crate::account) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<str>> {
-    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let Some(LeftBehind { mut nodes, branch, at }) = left_at(ctx, spot) else { return Vec::new() };
-    let standing = state.visits_that_stand();
-    let later = standing.iter().map(|it| it.1);
-    let later = later.filter(|it| it.gave >= at && !std::ptr::eq(*it, visit));
-    nodes.retain(|node| stands_for(ctx, *node, later.clone().map(|it| it.element)));
-    let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
-    let mut changed = rests::changed(state, branch, at.max(waived), 0);
+    let Some(missed) = Missed::at(ctx, spot) else { return Vec::new() };
+    let (state, LeftBehind { next, at, nodes }) = (ctx.state(), &missed.left);
+    let waived = state.account().waived_at(DebtKind::Value, spot.visit(state).gave).unwrap_or(0);
+    let mut changed = rests::changed(state, next.branch, waived.max(*at), 0);
     changed.retain(|it| {
-        let guards = |node: ElementIndex| choices::concerns(ctx, node, &it.name, false);
-        it.was_set()
-            && nodes.iter().any(|it| guards(*it))
-            && !later.clone().any(|it| guards(it.element) && has_approved(ctx, it))
+        let is_change = it.was_set()
+            || derived::is_expected(ctx, &it.name)
+            || nodes.iter().any(|node| calls::expects(ctx, *node, &it.name));
+        let is_approved = |node: &ElementIndex| choices::concerns(ctx, *node, &it.name, false);
+        is_change
+            && !missed.approvers.iter().any(is_approved)
+            && ctx.model.made_of(&it.name).iter().any(|it| missed.guard_of(ctx, it).is_some())
     });
     changed.into_iter().map(|it| it.name).collect()
 }
@@ -55,7 +81,7 @@ pub(crate) fn nodes(ctx: &Ctx<'_>) -> BTreeSet<ElementIndex> {
     way.into_iter().filter_map(|it| left_at(ctx, it)).flat_map(|it| it.nodes).collect()
 }
 
-/// Leaves out the nodes that have been waived since.
+/// Leaves out the nodes that have been waived since, and those of an earlier round.
 fn left_at(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let found = by_event(ctx, spot).or_else(|| in_replaced_flow(ctx, spot));
@@ -63,7 +89,7 @@ fn left_at(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
     found
         .nodes
         .retain(|node| state.account().passed_over().all(|it| it.0 != *node || it.1 < visit.gave));
-    Some(found).filter(|it| !it.nodes.is_empty())
+    Some(found).filter(|it| !it.nodes.is_empty() && !comes_again(state, spot))
 }
 
 /// Those that an event from outside has led past, at an activity or at an event-based gateway.
@@ -84,17 +110,14 @@ fn by_event(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
         }
         (vec![Point::Out(node)], visit.gave)
     };
-    if comes_again(state, spot) {
-        return None;
-    }
     let ordinary = without_events(ctx, others.iter().copied());
     let ahead = way::still_to_come(definition, &others);
     let left_out = LeftOut::between(ctx, visit, &[Point::In(next.element)], &others);
     let behind = left_out.near().iter().copied();
     let behind = behind.filter(|it| ahead.contains(it) && ordinary.contains(&Point::In(*it)));
     let inside = choices::all(ctx).filter(|it| is_inside(ctx, *it, Some(node)));
-    let nodes = behind.chain(inside).filter(|it| is_decision(ctx.element(*it)));
-    Some(LeftBehind { nodes: nodes.chain([node]).collect(), branch: spot.branch, at })
+    let nodes = behind.chain(inside).filter(|it| may_guard(ctx, *it)).collect();
+    Some(LeftBehind { nodes, next: Spot { index: spot.index + 1, ..spot }, at })
 }
 
 /// Those of a branch that ends with a visit. If values have decided about the branch, that choice is made again
@@ -106,7 +129,7 @@ fn with_branch(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
     let nodes = not_passed(ctx, spot, whole);
     let inside = || state.visits_in(Vec::from_iter(around.region));
     (!nodes.is_empty() && !inside().iter().any(|it| cuts_off_by_value(ctx, it.1)))
-        .then_some(LeftBehind { nodes, branch: whole.branch, at })
+        .then_some(LeftBehind { nodes, next: Spot { index: whole.index + 1, ..whole }, at })
 }
 
 /// Those of a flow that an event sub-process has replaced, from its last visit on.
@@ -119,12 +142,12 @@ fn in_replaced_flow(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
     let mut beside = scopes.flat_map(|it| &it.branches).copied();
     let is_own = |id: LocalId| state.branches_around(spot.branch).any(|it| it == id);
     let branch = beside.find(|it| event_sub_process::stands_in(ctx, *it) && !is_own(*it))?;
-    let event = interrupted(ctx, Spot { branch, index: 0 })?;
+    let next = Spot { branch, index: 0 };
+    let event = interrupted(ctx, next)?;
     let ahead = without_events(ctx, places_at(ctx, spot)).into_iter();
     let nodes = ahead.filter(|it| matches!(it, Point::In(_))).map(Point::element);
-    let nodes =
-        nodes.filter(|it| is_decision(ctx.element(*it)) && is_inside(ctx, *it, event.element));
-    Some(LeftBehind { nodes: nodes.collect(), branch, at: event.at })
+    let nodes = nodes.filter(|it| may_guard(ctx, *it) && is_inside(ctx, *it, event.element));
+    Some(LeftBehind { nodes: nodes.collect(), next, at: event.at })
 }
 
 /// True if a branch has not come beyond a visit.
@@ -133,11 +156,12 @@ fn is_last(state: &Instance, spot: Spot) -> bool {
     spot.index + 1 == branch.path.len() && !matches!(branch.at, Place::Merged(_) | Place::Away)
 }
 
-/// The tasks and calls that were left behind in the fork or sub-process of a choice, or before a join.
+/// The nodes that were left behind in the fork or sub-process of a choice, or before a join.
 pub(in crate::account) fn around(ctx: &Ctx<'_>, choice: &Visit) -> Vec<ElementIndex> {
     let state = ctx.state();
     let spots = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
     let left = spots.filter_map(|spot| Some((spot, gone_on_from(ctx, spot)?)));
+    let left = left.filter(|it| !comes_again(state, it.0));
     let left = left.flat_map(|(spot, whole)| {
         not_passed(ctx, spot, whole).into_iter().map(move |it| (it, whole))
     });
@@ -183,7 +207,7 @@ fn gone_on_from(ctx: &Ctx<'_>, spot: Spot) -> Option<Spot> {
     let has_gone_on = |it: &Spot| it.index + 1 < state.branch(it.branch).path.len();
     let whole = outwards(state, spot).find(has_gone_on)?;
     let is_own = event_behind(ctx, whole).and_then(|_| interrupted(ctx, whole)).is_none();
-    (is_own && !comes_again(state, whole)).then_some(whole)
+    is_own.then_some(whole)
 }
 
 /// True if the flow has come to the element of a visit once more, or to one around it.
@@ -207,7 +231,7 @@ fn visit_around(state: &Instance, spot: Spot) -> Option<Spot> {
     Some(Spot { branch, index })
 }
 
-/// The tasks and calls that a token at a visit would still have come to in a fork or sub-process.
+/// The nodes that a token at a visit would still have come to in a fork or sub-process.
 fn not_passed(ctx: &Ctx<'_>, spot: Spot, whole: Spot) -> Vec<ElementIndex> {
     let (around, next) = (whole.visit(ctx.state()).element, after(ctx.state(), whole).element);
     let is_wall = |it: Point| {
@@ -216,7 +240,13 @@ fn not_passed(ctx: &Ctx<'_>, spot: Spot, whole: Spot) -> Vec<ElementIndex> {
     };
     let ahead = way::reach_until(ctx.model.definition(), places_at(ctx, spot), is_wall).into_iter();
     let nodes = ahead.filter(|it| matches!(it, Point::In(_))).map(Point::element);
-    nodes.filter(|it| is_decision(ctx.element(*it))).collect()
+    nodes.filter(|it| may_guard(ctx, *it)).collect()
+}
+
+/// True for a task or a call, and for a sub-process, whose mappings and runs may feed a guard.
+fn may_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let it = ctx.element(element);
+    is_decision(it) || matches!(it.kind, ElementKind::SubProcess { .. })
 }
 
 /// Where the tokens of the last visit of a branch were. Those that have made a visit inside it don't count.
