@@ -18,7 +18,7 @@ use expr::Value;
 
 use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
-use super::interrupted::left_behind::Missed;
+use super::interrupted::left_behind::LeftBehind;
 use super::{Entry, calls, rests, times, way};
 use crate::back::Spot;
 use crate::command::Variables;
@@ -330,7 +330,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         let made = differing.filter(|(name, it)| it.is_known() && it.through.contains(*name));
         let guarded = made.filter_map(|(name, it)| {
             let own = (is_task && rests::guards(ctx, node, name)).then_some(node);
-            Some((own.or_else(|| Missed::at(ctx, step.spot)?.guard_of(ctx, name))?, it.clone()))
+            Some((own.or_else(|| LeftBehind::at(ctx, step.spot)?.guard_of(ctx, name))?, it.clone()))
         });
         for (guard, cause) in guarded.collect::<Vec<_>>() {
             self.judge(step, Some(cause), &LeftOut::of(guard));

@@ -4,6 +4,7 @@
 //! is to be asked again: the event did not wait for them anew.
 
 pub(crate) mod left_behind;
+mod other_way;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -107,12 +108,17 @@ fn stands_for(
     let behind = without_events(ctx, [Point::Out(node)]);
     elements.any(|at| {
         let it = ctx.element(at);
-        let approves =
-            matches!(&it.kind, ElementKind::EndEvent(end) if !end.rejected) && it.parent.is_none();
-        let may_pay = has_effect(it) && it.extras().pays.is_none();
         calls::leads_to_payment(ctx, at)
-            || ((may_pay || approves) && behind.contains(&Point::In(at)))
+            || ((may_pay(it) || approves(it)) && behind.contains(&Point::In(at)))
     })
+}
+
+fn may_pay(element: &Element) -> bool {
+    has_effect(element) && element.extras().pays.is_none()
+}
+
+fn approves(element: &Element) -> bool {
+    matches!(&element.kind, ElementKind::EndEvent(end) if !end.rejected) && element.parent.is_none()
 }
 
 /// The word of an open task if silence approves. Whoever has rejected other values, and has not answered since, still

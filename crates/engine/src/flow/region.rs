@@ -102,14 +102,15 @@ pub(crate) fn complete_scope(ctx: &mut Ctx<'_>, region: LocalId, element: Elemen
 /// has ended as rejected, asks a node again, or has an incident.
 fn may_finish(ctx: &mut Ctx<'_>, element: ElementIndex) -> bool {
     ctx.resolve_incidents(|it| it.code.is_of_last_check() && it.activity.is_none());
+    let outcome = outcome(ctx, element);
     let approves = ctx.state().ending().is_none()
         && corrected(ctx, element).is_none()
-        && outcome(ctx, element).class == OutcomeClass::Completed;
+        && outcome.class == OutcomeClass::Completed;
     !(approves
         && (refusals::end_if_one_stands(ctx)
             || refused_ends::end_if_one_stands(ctx)
             || back::is_asked_again(ctx)
-            || last_check::stops_end(ctx, element)
+            || last_check::stops_end(ctx, element, &outcome.code)
             || crate::account::rules::stops_end(ctx, element)))
 }
 

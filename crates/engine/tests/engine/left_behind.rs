@@ -199,6 +199,69 @@ fn only_the_last_round_has_left_a_guard_behind() {
 }
 
 #[test]
+fn time_has_led_past_a_guard_whatever_carries_it_there() {
+    let timer = |to: &str| format!("user m -> g\nboundary t on=m duration=PT1H -> {to}");
+    let gateway = |past: &str| format!("xor g -> b [= {past}], a default");
+    let thrown = |inside: &str| {
+        format!("sub m -> a {{\n{inside}\nend late error=L\n}}\nboundary t on=m error=L -> b")
+    };
+    for (first, again) in [
+        (format!("{}\neval k do==true result=late -> g\n{}", timer("k"), gateway("late")), "m"),
+        (format!("{}\n{}", timer("g"), gateway("decisions.m = null")), "m"),
+        (format!("user m who=mia deadline=PT1H/line/late -> g\n{}", gateway("decision = \"late\"")), "m"),
+        (
+            thrown("start ms -> f\nand f -> n, w\nuser n -> z\nend z terminate\ncatch w duration=PT1H -> late"),
+            "n, w",
+        ),
+        (
+            "sub m -> a {\nstart ms -> n\nuser n -> z\nend z\nsub q event {\nstart qs duration=PT1H -> late
+            end late error=L\n}\n}\nboundary t on=m error=L -> b"
+                .to_owned(),
+            "n",
+        ),
+    ] {
+        let process = format!("start s -> m\n{first}\n{CFO} -> b\n{BUY}\n{REST}");
+        let with = |change| state_after(&process, &format!("{LATE}; complete b user=bob {change}"));
+        assert_eq!(with("$note=1"), "pay", "{process}");
+        assert_eq!(with("$amount=900"), again, "{process}");
+    }
+}
+
+#[test]
+fn a_gateway_behind_an_event_still_decides_by_value() {
+    let process = format!(
+        "start s -> m\nuser m -> g\nboundary t on=m duration=PT1H -> n\nuser n -> g
+        xor g -> a [= amount > 500], b default\n{CFO} -> b\n{BUY}\n{REST}"
+    );
+    let with = |first, second| {
+        let acts = format!("{LATE}; complete n user=nia {first}; complete b user=bob {second}");
+        state_after(&process, &acts)
+    };
+    assert_eq!(with("$amount=200", "$amount=300"), "pay");
+    assert_eq!(with("$amount=200", "$amount=900"), "a");
+}
+
+#[test]
+fn an_end_of_its_own_behind_an_event_approves_no_other_value() {
+    let process = format!(
+        "start s -> a\n{CFO} -> e\nend e outcome=e\nboundary t on=a duration=PT1H -> b
+        user b assignee=bob -> z\nend z outcome=z"
+    );
+    let with = |change| state_after(&process, &format!("{LATE}; complete b user=bob {change}"));
+    assert_eq!(with("$note=1"), "completed z");
+    assert_eq!(with("$amount=900"), "a");
+
+    let replaced = format!(
+        "start s -> a\n{CFO} -> m\nuser m -> e\nend e outcome=e\nsub p event {{
+        start ps duration=PT1H -> b\nuser b assignee=bob -> z\nend z outcome=e\n}}"
+    );
+    let mut family = Family::start(&replaced, IDLE);
+    family.members[0].may_stop = true;
+    family.caller(&format!("complete a user=cfo; {LATE}; complete b user=bob $amount=900"));
+    says(&family.state(), "amount has changed since a");
+}
+
+#[test]
 fn a_reroute_can_not_keep_the_branches_of_a_fork_that_it_does_not_pass() {
     let process = format!(
         "start s -> d\nuser d assignee=ines -> f\nand f -> a, law\n{CFO} -> j

@@ -1,76 +1,119 @@
-//! The flow can go on without a guard although no value has decided that: an event leads past it, a terminate end
-//! or something that is thrown ends its sub-process, or a join or a completion condition does not wait for it. It
-//! does not matter which. The guard was left out for the values of that time.
+//! The flow can go on without a guard although no value has decided that: an event or a deadline leads past it, a
+//! terminate end or something that is thrown ends its sub-process, or a join or a completion condition does not wait
+//! for it. It does not matter which. The guards on the [other way](super::other_way) were left out for the values of
+//! that time.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind};
 
-use super::{
-    event_behind, has_approved, interrupted, is_inside, stands_for, throws_of, without_events,
-};
-use crate::account::choices::LeftOut;
-use crate::account::way::is_decision;
+use super::other_way::Instead;
+use super::{approves, event_behind, has_approved, interrupted, may_pay, stands_for, throws_of};
+use crate::account::words::is_yes;
 use crate::account::{Point, calls, choices, derived, rests, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
 use crate::element::event_sub_process;
-use crate::event::DebtKind;
+use crate::event::{Automatic, DebtKind};
 use crate::instance::{DECISION, Instance, Place, Visit};
 use crate::key::LocalId;
 
-/// The nodes that the flow has gone on without, from one visit on.
-struct LeftBehind {
-    nodes: Vec<ElementIndex>,
-    /// The first visit with which it went on.
-    next: Spot,
+/// Something has come between a token and its way.
+struct Cut {
+    /// Where the token would have gone on.
+    from: Vec<Point>,
+    /// The branch that went on instead, and where.
+    branch: LocalId,
+    next: Point,
     at: u64,
 }
 
-/// Such nodes once the flow has come to what they are for.
-pub(in crate::account) struct Missed {
-    left: LeftBehind,
-    /// The nodes behind them at which people have approved since.
-    approvers: Vec<ElementIndex>,
+/// The nodes that the flow has gone on without, from one visit on.
+pub(in crate::account) struct LeftBehind<'c> {
+    cut: Cut,
+    instead: Instead<'c>,
+    nodes: Vec<ElementIndex>,
 }
 
-impl Missed {
-    /// Those at and behind a visit.
-    pub(in crate::account) fn at(ctx: &Ctx<'_>, spot: Spot) -> Option<Self> {
-        let (state, mut left) = (ctx.state(), left_at(ctx, spot)?);
-        let mut later = Vec::from_iter(state.visits_that_stand().into_iter().map(|it| it.1));
-        later.retain(|it| it.gave >= left.at && !std::ptr::eq(*it, spot.visit(state)));
-        left.nodes.retain(|node| stands_for(ctx, *node, later.iter().map(|it| it.element)));
-        let next = [Point::In(left.next.visit(state).element)];
-        let behind = way::still_to_come(ctx.model.definition(), &next);
-        later.retain(|it| behind.contains(&it.element) && has_approved(ctx, it));
-        Some(Self { left, approvers: later.iter().map(|it| it.element).collect() })
+impl<'c> LeftBehind<'c> {
+    /// Leaves out the nodes that have been waived since, and the visits of an earlier round.
+    pub(in crate::account) fn at(ctx: &'c Ctx<'_>, spot: Spot) -> Option<Self> {
+        let cut = by_event(ctx, spot).or_else(|| in_replaced_flow(ctx, spot));
+        Self::of(ctx, spot, cut.or_else(|| by_race(ctx, spot))?)
     }
 
-    /// One of them that guards a variable, unless another guard has approved in its place.
+    fn of(ctx: &'c Ctx<'_>, spot: Spot, cut: Cut) -> Option<Self> {
+        let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+        if comes_again(state, spot) {
+            return None;
+        }
+        let is_own_run = |branch: LocalId| !state.is_of_another_run(branch, spot.branch);
+        let is_around =
+            |visit| outwards(state, spot).any(|it| std::ptr::eq(it.visit(state), visit));
+        let way = state.way().into_iter().filter(|it| is_own_run(it.0));
+        let visits = way.map(|(branch, index)| Spot { branch, index }.visit(state));
+        let goes_on = |branch: LocalId| {
+            let last = state.branch(branch).path.len().checked_sub(1);
+            last.is_none_or(|index| gone_on_from(state, Spot { branch, index }).is_none())
+        };
+        let tokens = way::tokens(state).into_iter().filter(|it| is_own_run(it.0) && goes_on(it.0));
+        let instead = Instead {
+            at: cut.at,
+            visits: visits.filter(|it| it.gave >= cut.at && !is_around(*it)).collect(),
+            tokens: tokens.map(|it| it.1).collect(),
+        };
+        let mut nodes = instead.misses(ctx, &cut.from);
+        nodes.retain(|node| {
+            state.account().passed_over().all(|it| it.0 != *node || it.1 < visit.gave)
+        });
+        Some(Self { cut, instead, nodes })
+    }
+
+    /// One of them that guards a variable, once the flow has come to what that is for.
     pub(in crate::account) fn guard_of(&self, ctx: &Ctx<'_>, name: &str) -> Option<ElementIndex> {
         let guards = |node: &ElementIndex| choices::concerns(ctx, *node, name, false);
-        self.left.nodes.iter().copied().find(guards).filter(|_| !self.approvers.iter().any(guards))
+        let since = || self.instead.visits.iter().map(|it| it.element);
+        let has_no_guard_ahead = || {
+            let tokens = self.instead.tokens.iter().copied();
+            let ahead = way::can_reach(ctx.model.definition(), tokens, None);
+            !ahead.iter().any(|it| matches!(it, Point::In(node) if guards(node)))
+        };
+        let is_due = |node: &ElementIndex| {
+            stands_for(ctx, *node, since())
+                || (since().map(|it| ctx.element(it)).any(|it| may_pay(it) || approves(it))
+                    && has_no_guard_ahead())
+        };
+        let found = self.nodes.iter().copied().filter(guards).find(is_due);
+        found.filter(|_| !self.is_approved(ctx, name))
+    }
+
+    /// True if another guard of a variable has approved in their place.
+    fn is_approved(&self, ctx: &Ctx<'_>, name: &str) -> bool {
+        let behind = way::still_to_come(ctx.model.definition(), &[self.cut.next]);
+        self.instead.visits.iter().any(|it| {
+            behind.contains(&it.element)
+                && choices::concerns(ctx, it.element, name, false)
+                && has_approved(ctx, it)
+        })
     }
 }
 
 /// The variables that have changed since the flow went on without the nodes at and behind a visit, and that those
 /// guard, if only as a source.
 pub(in crate::account) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<str>> {
-    let Some(missed) = Missed::at(ctx, spot) else { return Vec::new() };
-    let (state, LeftBehind { next, at, nodes }) = (ctx.state(), &missed.left);
+    let Some(left) = LeftBehind::at(ctx, spot) else { return Vec::new() };
+    let state = ctx.state();
     let waived = state.account().waived_at(DebtKind::Value, spot.visit(state).gave).unwrap_or(0);
-    let mut changed = rests::changed(state, next.branch, waived.max(*at), 0);
+    let mut changed = rests::changed(state, left.cut.branch, waived.max(left.cut.at), 0);
     changed.retain(|it| {
         let is_change = it.was_set()
             || derived::is_expected(ctx, &it.name)
-            || nodes.iter().any(|node| calls::expects(ctx, *node, &it.name));
-        let is_approved = |node: &ElementIndex| choices::concerns(ctx, *node, &it.name, false);
+            || left.nodes.iter().any(|node| calls::expects(ctx, *node, &it.name));
         is_change
-            && !missed.approvers.iter().any(is_approved)
-            && ctx.model.made_of(&it.name).iter().any(|it| missed.guard_of(ctx, it).is_some())
+            && ctx.model.made_of(&it.name).iter().any(|it| left.guard_of(ctx, it).is_some())
+            && !left.is_approved(ctx, &it.name)
     });
     changed.into_iter().map(|it| it.name).collect()
 }
@@ -78,62 +121,39 @@ pub(in crate::account) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<st
 /// All nodes that the flow has gone on without.
 pub(crate) fn nodes(ctx: &Ctx<'_>) -> BTreeSet<ElementIndex> {
     let way = way::current(ctx.model.definition(), ctx.state(), None);
-    way.into_iter().filter_map(|it| left_at(ctx, it)).flat_map(|it| it.nodes).collect()
+    way.into_iter().filter_map(|it| LeftBehind::at(ctx, it)).flat_map(|it| it.nodes).collect()
 }
 
-/// Leaves out the nodes that have been waived since, and those of an earlier round.
-fn left_at(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
-    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let found = by_event(ctx, spot).or_else(|| in_replaced_flow(ctx, spot));
-    let mut found = found.or_else(|| with_branch(ctx, spot))?;
-    found
-        .nodes
-        .retain(|node| state.account().passed_over().all(|it| it.0 != *node || it.1 < visit.gave));
-    Some(found).filter(|it| !it.nodes.is_empty() && !comes_again(state, spot))
-}
-
-/// Those that an event from outside has led past, at an activity or at an event-based gateway.
-fn by_event(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
+/// An event from outside has ended an activity or an event-based gateway, or a deadline has given a word of its own.
+fn by_event(ctx: &Ctx<'_>, spot: Spot) -> Option<Cut> {
     let (state, definition, visit) = (ctx.state(), ctx.model.definition(), spot.visit(ctx.state()));
-    let (node, source) = (visit.element, ctx.element(visit.element));
-    let next = state.branch(spot.branch).path.get(spot.index + 1)?;
-    let (others, at) = if matches!(source.kind, ElementKind::EventBasedGateway { .. }) {
-        let events = source.outgoing.iter().map(|it| definition.flow(*it).target);
-        let others = events.filter(|it| *it != next.element).map(Point::In);
-        (others.collect(), next.gave.max(next.left))
-    } else {
-        // An error of a task is thrown by a person.
-        let is_task = matches!(source.kind, ElementKind::UserTask(_));
-        let is_ended = visit.left == 0 && event_behind(ctx, spot).is_some();
-        if !is_ended || (!is_task && interrupted(ctx, spot).is_none()) {
-            return None;
-        }
-        (vec![Point::Out(node)], visit.gave)
-    };
-    let ordinary = without_events(ctx, others.iter().copied());
-    let ahead = way::still_to_come(definition, &others);
-    let left_out = LeftOut::between(ctx, visit, &[Point::In(next.element)], &others);
-    let behind = left_out.near().iter().copied();
-    let behind = behind.filter(|it| ahead.contains(it) && ordinary.contains(&Point::In(*it)));
-    let inside = choices::all(ctx).filter(|it| is_inside(ctx, *it, Some(node)));
-    let nodes = behind.chain(inside).filter(|it| may_guard(ctx, *it)).collect();
-    Some(LeftBehind { nodes, next: Spot { index: spot.index + 1, ..spot }, at })
+    let (node, source, branch) = (visit.element, ctx.element(visit.element), spot.branch);
+    if let Some(done) = visit.done.as_deref().filter(|it| it.automatic == Some(Automatic::Deadline))
+    {
+        let next = Point::Out(node);
+        let cut = || Cut { from: vec![next], branch, next, at: visit.gave };
+        return done.decision.as_deref().is_some_and(|word| !is_yes(word)).then(cut);
+    }
+    let event = state.branch(branch).path.get(spot.index + 1)?;
+    let next = Point::In(event.element);
+    if matches!(source.kind, ElementKind::EventBasedGateway { .. }) {
+        let events = source.outgoing.iter().map(|it| Point::In(definition.flow(*it).target));
+        let from = events.filter(|it| *it != next).collect();
+        return Some(Cut { from, branch, next, at: event.gave.max(event.left) });
+    }
+    // An error of a task is thrown by a person.
+    let is_task = matches!(source.kind, ElementKind::UserTask(_));
+    let is_ended = visit.left == 0 && event_behind(ctx, spot).is_some();
+    (is_ended && (is_task || interrupted(ctx, spot).is_some())).then(|| Cut {
+        from: vec![Point::In(node)],
+        branch,
+        next,
+        at: visit.gave,
+    })
 }
 
-/// Those of a branch that ends with a visit. If values have decided about the branch, that choice is made again
-/// instead.
-fn with_branch(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
-    let (state, whole) = (ctx.state(), gone_on_from(ctx, spot)?);
-    let (around, next) = (whole.visit(state), after(state, whole));
-    let at = if around.left > 0 && !state.forks_at(around) { around.left } else { next.gave };
-    let nodes = not_passed(ctx, spot, whole);
-    let inside = || state.visits_in(Vec::from_iter(around.region));
-    (!nodes.is_empty() && !inside().iter().any(|it| cuts_off_by_value(ctx, it.1)))
-        .then_some(LeftBehind { nodes, next: Spot { index: whole.index + 1, ..whole }, at })
-}
-
-/// Those of a flow that an event sub-process has replaced, from its last visit on.
-fn in_replaced_flow(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
+/// An event sub-process has replaced the flow that ends with a visit.
+fn in_replaced_flow(ctx: &Ctx<'_>, spot: Spot) -> Option<Cut> {
     let state = ctx.state();
     if !is_last(state, spot) {
         return None;
@@ -142,12 +162,44 @@ fn in_replaced_flow(ctx: &Ctx<'_>, spot: Spot) -> Option<LeftBehind> {
     let mut beside = scopes.flat_map(|it| &it.branches).copied();
     let is_own = |id: LocalId| state.branches_around(spot.branch).any(|it| it == id);
     let branch = beside.find(|it| event_sub_process::stands_in(ctx, *it) && !is_own(*it))?;
-    let next = Spot { branch, index: 0 };
-    let event = interrupted(ctx, next)?;
-    let ahead = without_events(ctx, places_at(ctx, spot)).into_iter();
-    let nodes = ahead.filter(|it| matches!(it, Point::In(_))).map(Point::element);
-    let nodes = nodes.filter(|it| may_guard(ctx, *it) && is_inside(ctx, *it, event.element));
-    Some(LeftBehind { nodes: nodes.collect(), next, at: event.at })
+    let event = Spot { branch, index: 0 };
+    let (at, next) = (interrupted(ctx, event)?.at, Point::In(event.visit(state).element));
+    Some(Cut { from: places_at(ctx, spot), branch, next, at })
+}
+
+/// Another branch has ended the one that ends with a visit. If values have decided that, their choice is made again
+/// instead.
+fn by_race(ctx: &Ctx<'_>, spot: Spot) -> Option<Cut> {
+    let (whole, cut) = cut_off(ctx, spot)?;
+    let inside = ctx.state().visits_in(Vec::from_iter(whole.visit(ctx.state()).region));
+    (!inside.iter().any(|it| cuts_off_by_value(ctx, it.1))).then_some(cut)
+}
+
+/// The fork or sub-process behind which the flow has gone on by itself, if a token in it had not come to its end.
+fn cut_off(ctx: &Ctx<'_>, spot: Spot) -> Option<(Spot, Cut)> {
+    let state = ctx.state();
+    let branch = state.branch(spot.branch);
+    // Nobody waits for a reminder.
+    if !is_last(state, spot) || (branch.beside.is_some() && !branch.at.is_over()) {
+        return None;
+    }
+    let whole = gone_on_from(state, spot)?;
+    let (around, after, from) = (whole.visit(state), after(state, whole), places_at(ctx, spot));
+    let next = Point::In(after.element);
+    let is_end = |it: Point| {
+        [Point::Out(around.element), next].contains(&it)
+            || matches!(ctx.element(it.element()).kind, ElementKind::BoundaryEvent { .. })
+    };
+    let rest = way::reach_until(ctx.model.definition(), from.iter().copied(), is_end);
+    let is_own = event_behind(ctx, whole).and_then(|_| interrupted(ctx, whole)).is_none();
+    let at = if around.left > 0 && !state.forks_at(around) { around.left } else { after.gave };
+    (is_own && rest.iter().any(|it| matches!(it, Point::In(_))))
+        .then_some((whole, Cut { from, branch: whole.branch, next, at }))
+}
+
+/// The visit around the last one of a branch behind which the flow has gone on.
+fn gone_on_from(state: &Instance, last: Spot) -> Option<Spot> {
+    outwards(state, last).find(|it| it.index + 1 < state.branch(it.branch).path.len())
 }
 
 /// True if a branch has not come beyond a visit.
@@ -160,13 +212,12 @@ fn is_last(state: &Instance, spot: Spot) -> bool {
 pub(in crate::account) fn around(ctx: &Ctx<'_>, choice: &Visit) -> Vec<ElementIndex> {
     let state = ctx.state();
     let spots = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
-    let left = spots.filter_map(|spot| Some((spot, gone_on_from(ctx, spot)?)));
-    let left = left.filter(|it| !comes_again(state, it.0));
-    let left = left.flat_map(|(spot, whole)| {
-        not_passed(ctx, spot, whole).into_iter().map(move |it| (it, whole))
+    let left = spots.filter_map(|spot| {
+        let (whole, cut) = cut_off(ctx, spot)?;
+        deciding(state, whole).find(|it| std::ptr::eq(*it, choice))?;
+        LeftBehind::of(ctx, spot, cut)
     });
-    let own = left.filter(|it| deciding(state, it.1).any(|it| std::ptr::eq(it, choice)));
-    own.map(|it| it.0).collect()
+    left.flat_map(|it| it.nodes).collect()
 }
 
 /// True for an element that has thrown something, which may have ended its sub-process.
@@ -198,18 +249,6 @@ fn deciding(state: &Instance, whole: Spot) -> impl Iterator<Item = &Visit> {
     inside.map(|it| it.1).chain(join)
 }
 
-/// The fork or sub-process behind which the flow has gone on, if a branch in it has not come beyond a visit.
-fn gone_on_from(ctx: &Ctx<'_>, spot: Spot) -> Option<Spot> {
-    let state = ctx.state();
-    if !is_last(state, spot) {
-        return None;
-    }
-    let has_gone_on = |it: &Spot| it.index + 1 < state.branch(it.branch).path.len();
-    let whole = outwards(state, spot).find(has_gone_on)?;
-    let is_own = event_behind(ctx, whole).and_then(|_| interrupted(ctx, whole)).is_none();
-    is_own.then_some(whole)
-}
-
 /// True if the flow has come to the element of a visit once more, or to one around it.
 fn comes_again(state: &Instance, spot: Spot) -> bool {
     outwards(state, spot).any(|at| {
@@ -229,24 +268,6 @@ fn visit_around(state: &Instance, spot: Spot) -> Option<Spot> {
     let branch = state.region(region).parent?;
     let index = state.branch(branch).path.iter().rposition(|it| it.region == Some(region))?;
     Some(Spot { branch, index })
-}
-
-/// The nodes that a token at a visit would still have come to in a fork or sub-process.
-fn not_passed(ctx: &Ctx<'_>, spot: Spot, whole: Spot) -> Vec<ElementIndex> {
-    let (around, next) = (whole.visit(ctx.state()).element, after(ctx.state(), whole).element);
-    let is_wall = |it: Point| {
-        [Point::Out(around), Point::In(next)].contains(&it)
-            || matches!(ctx.element(it.element()).kind, ElementKind::BoundaryEvent { .. })
-    };
-    let ahead = way::reach_until(ctx.model.definition(), places_at(ctx, spot), is_wall).into_iter();
-    let nodes = ahead.filter(|it| matches!(it, Point::In(_))).map(Point::element);
-    nodes.filter(|it| may_guard(ctx, *it)).collect()
-}
-
-/// True for a task or a call, and for a sub-process, whose mappings and runs may feed a guard.
-fn may_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    let it = ctx.element(element);
-    is_decision(it) || matches!(it.kind, ElementKind::SubProcess { .. })
 }
 
 /// Where the tokens of the last visit of a branch were. Those that have made a visit inside it don't count.
