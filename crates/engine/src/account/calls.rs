@@ -312,6 +312,7 @@ fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed) -> bool {
                 && !refusals::is_free_of(caller, call.branch, here, it.element)
         };
         rests::outdated(caller, Some(call.branch)).iter().any(counts)
+            || rests::outdated_in_replaced_flow(caller).iter().any(counts)
             || waivers::outdated(caller, Some(call.branch)).iter().any(counts)
             || (!refusals::carries_one(caller, call.branch, here)
                 && changed_against_callers(caller, call.branch).iter().any(is_copy))

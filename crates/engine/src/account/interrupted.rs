@@ -12,7 +12,7 @@ use std::sync::Arc;
 use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 
 use super::way::is_decision;
-use super::words::is_approval;
+use super::words::{is_approval, is_yes};
 use super::{Entry, Point, called, calls, derived, has_effect, pays, refusals, waivers, way};
 use crate::REJECT;
 use crate::approval::{self, vote};
@@ -111,6 +111,15 @@ fn stands_for(
         calls::leads_to_payment(ctx, at)
             || ((may_pay(it) || approves(it)) && behind.contains(&Point::In(at)))
     })
+}
+
+/// True if an outcome stands for the approval of a node. One that only an event leads to, such as `cancelled`, does
+/// not. But a caller goes on with any.
+pub(super) fn means_approval(ctx: &Ctx<'_>, node: ElementIndex, outcome: &str) -> bool {
+    let has_it = |it: &Point| matches!(&ctx.element(it.element()).kind, ElementKind::EndEvent(end) if end.outcome == outcome);
+    ctx.state().parent().is_some()
+        || is_yes(outcome)
+        || without_events(ctx, [Point::Out(node)]).iter().any(has_it)
 }
 
 fn may_pay(element: &Element) -> bool {

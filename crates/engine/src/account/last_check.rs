@@ -10,7 +10,7 @@ use bpmn::{ElementIndex, ElementKind};
 
 use super::{
     Entry, Point, called, calls, can_approve, debts, elsewhere, interrupted, locals, open_work,
-    pays, recount, refusals, rests, tokens, waivers, way, words,
+    pays, recount, refusals, rests, tokens, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -146,26 +146,11 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
 /// Keeps an instance without tokens from ending as approved at an element. True if it did.
 pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex, outcome: &str) -> bool {
     let mut found = missing(ctx, None);
-    found.extend(of_replaced_flow(ctx, outcome));
+    let replaced = rests::outdated_in_replaced_flow(ctx).into_iter();
+    found.extend(replaced.filter(|it| interrupted::means_approval(ctx, it.element, outcome)));
     let Some(message) = message(ctx, &found) else { return false };
     ctx.raise(None, Instance::ROOT_BRANCH, element, IncidentCode::NotEarned, message);
     true
-}
-
-/// The outdated visits of a flow that an event sub-process has replaced, if an outcome stands for their approval.
-/// One that only the event leads to, such as `cancelled`, does not. But a caller goes on with any.
-fn of_replaced_flow(ctx: &Ctx<'_>, outcome: &str) -> Vec<Entry> {
-    let mut found = rests::outdated_anywhere(ctx);
-    let approves = |node: ElementIndex| {
-        way::can_reach(ctx.model.definition(), [Point::Out(node)], None).iter().any(|it| {
-            matches!(&ctx.element(it.element()).kind, ElementKind::EndEvent(end) if end.outcome == outcome)
-        })
-    };
-    found.retain(|it| {
-        rests::is_replaced(ctx, it.element)
-            && (ctx.state().parent().is_some() || words::is_yes(outcome) || approves(it.element))
-    });
-    found
 }
 
 fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {

@@ -468,6 +468,14 @@ pub(super) fn outdated_anywhere(ctx: &Ctx<'_>) -> Vec<Entry> {
     found
 }
 
+/// Those of them that [`outdated`] leaves out.
+pub(super) fn outdated_in_replaced_flow(ctx: &Ctx<'_>) -> Vec<Entry> {
+    let may_be = choices::all(ctx).any(|it| ctx.element(it).is_event_sub_process());
+    let mut found = if may_be { outdated_anywhere(ctx) } else { Vec::new() };
+    found.retain(|it| is_replaced(ctx, it.element));
+    found
+}
+
 /// True for a node in a flow that an event sub-process has replaced.
 pub(crate) fn is_replaced(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let around = || ctx.model.around(node).map(Some).chain([None]);

@@ -217,6 +217,7 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
         && branch.path.last().is_some_and(is_open)
         && !branch.path[to.index + 1..].iter().any(|it| merge::lets_first_pass(ctx, it.element))
         && !undo::undoes(ctx, to)
+        && !account::interrupted::left_behind::was_left_by_event(ctx, to)
         && !take_back_results::skips_itself(ctx, to.branch, to.visit(ctx.state()).element)
         && !(maps_the_change && gone_out(ctx, to).is_some())
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Who};
 use expr::Value;
 
-use crate::account::{Point, calls, refusals, rests, waivers, words};
+use crate::account::{Point, calls, choices, refusals, rests, waivers, words};
 use crate::approval::is_approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -63,7 +63,8 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         .flat_map(|it| in_order(ctx.state(), branch, it));
     let keeps_work = ctx.state().account().went_back_by_itself()
         && is_approval(ctx.state().decision_of(branch))
-        && passed.any(|(_, it)| calls::sends(ctx, it.element));
+        && passed.any(|(_, it)| calls::sends(ctx, it.element))
+        && !is_turned_by_word(ctx, branch, &plan);
     if let Some(why) = (!keeps_work).then(|| obstacle(ctx, branch, &plan, target)).flatten() {
         warn(ctx, target, &why);
         let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
@@ -86,6 +87,20 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     }
     ctx.push(Move::Enter { branch, element: target });
     true
+}
+
+/// True if the task that was done again has another word now, for which lines on the way choose differently.
+fn is_turned_by_word(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> bool {
+    let mut said = Said::at_the_target(ctx, branch, plan);
+    let visits = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
+    !said.news.is_empty()
+        && visits.enumerate().any(|(index, (branch, visit))| {
+            if index > 0 && !ctx.state().forks_at(visit) {
+                said.hear(ctx, branch, visit);
+            }
+            choices::read_at(ctx, visit.element).any(|it| said.news.contains(it))
+                && diverges(ctx, branch, visit, &said.words).is_some()
+        })
 }
 
 /// How many visits after a given one were skipped by going straight back from it. They are older

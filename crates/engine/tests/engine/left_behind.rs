@@ -243,22 +243,82 @@ fn a_gateway_behind_an_event_still_decides_by_value() {
 
 #[test]
 fn an_end_of_its_own_behind_an_event_approves_no_other_value() {
-    let process = format!(
-        "start s -> a\n{CFO} -> e\nend e outcome=e\nboundary t on=a duration=PT1H -> b
-        user b assignee=bob -> z\nend z outcome=z"
-    );
-    let with = |change| state_after(&process, &format!("{LATE}; complete b user=bob {change}"));
-    assert_eq!(with("$note=1"), "completed z");
-    assert_eq!(with("$amount=900"), "a");
+    let ending = |outcome: &str| format!("user b assignee=bob -> z\nend z outcome={outcome}");
+    let main = format!("start s -> a\n{CFO} -> m\nuser m -> e\nend e outcome=granted");
+    for (outcome, wanted) in
+        [("granted", "a"), ("approved", "a"), ("cancelled", "completed cancelled")]
+    {
+        let process = format!("{main}\nboundary t on=a duration=PT1H -> b\n{}", ending(outcome));
+        let with = |change| state_after(&process, &format!("{LATE}; complete b user=bob {change}"));
+        assert_eq!(with("$note=1"), format!("completed {outcome}"));
+        assert_eq!(with("$amount=900"), wanted);
+    }
+    let replaced =
+        format!("{main}\nsub p event {{\nstart ps duration=PT1H -> b\n{}\n}}", ending("granted"));
+    for first in ["", "complete a user=cfo; "] {
+        let acts = format!("{first}{LATE}; complete b user=bob $amount=900");
+        says(&stopped(&replaced, &acts), "amount has changed since a");
+    }
+}
 
-    let replaced = format!(
-        "start s -> a\n{CFO} -> m\nuser m -> e\nend e outcome=e\nsub p event {{
-        start ps duration=PT1H -> b\nuser b assignee=bob -> z\nend z outcome=e\n}}"
-    );
-    let mut family = Family::start(&replaced, IDLE);
+/// The state of a request that the last check may stop.
+fn stopped(process: &str, acts: &str) -> String {
+    let mut family = Family::start(process, IDLE);
     family.members[0].may_stop = true;
-    family.caller(&format!("complete a user=cfo; {LATE}; complete b user=bob $amount=900"));
-    says(&family.state(), "amount has changed since a");
+    family.caller(acts);
+    family.state()
+}
+
+#[test]
+fn the_flow_does_not_jump_along_the_way_of_an_event() {
+    let late = "xor x -> price [= decision = \"late\"], a default";
+    for first in [
+        "user m who=mia -> a\nboundary t on=m duration=PT1H -> price".to_owned(),
+        format!("user m who=mia deadline=PT1H/line/late -> x\n{late}"),
+    ] {
+        let process = format!("start s -> m\n{first}\n{CFO} -> price\njob price -> pay\n{REST}");
+        let state = stopped(&process, &format!("{LATE}; complete-job price $amount=900"));
+        says(&state, "retry this incident to ask again (that does the work of price again)");
+    }
+}
+
+#[test]
+fn the_flow_does_not_jump_past_a_line_that_another_word_takes() {
+    let process = format!(
+        "start s -> m\nuser m who=mia +guarded=amount -> x
+        xor x -> a [= decision = \"escalate\"], price default\n{CFO} -> price\njob price -> pay\n{REST}"
+    );
+    for (word, wanted) in [("approve", "pay"), ("ok", "pay"), ("escalate", "a")] {
+        let acts =
+            format!("{MIA}complete-job price $amount=900; complete m user=mia decision={word}");
+        assert_eq!(state_after(&process, &acts), wanted);
+    }
+}
+
+#[test]
+fn the_error_of_a_worker_has_led_past_a_guard() {
+    let process = format!(
+        "start s -> j\njob j -> a\nboundary t on=j error=E -> b\n{CFO} -> b\nuser b assignee=bob -> k
+        eval k do==price result=amount -> pay\n{REST}"
+    );
+    says(
+        &stopped(&process, "error j code=E; complete b user=bob $price=900"),
+        "amount has changed",
+    );
+}
+
+#[test]
+fn a_process_that_an_event_sub_process_calls_pays_no_other_value() {
+    let process = format!(
+        "start s -> a\n{CFO} -> m\nuser m -> e\nend e outcome=e\nsub p event {{
+        start ps duration=PT1H -> c\nCALL\nflow c -> z\nend z outcome=z\n}}"
+    );
+    let called = "start s -> b\nuser b assignee=bob -> pay\njob pay pays=true -> e\nend e";
+    for first in ["", "complete a user=cfo; "] {
+        let mut family = Family::start(&process, called);
+        family.caller(&format!("{first}{LATE}"));
+        says(&family.child("complete b user=bob $amount=900"), "FIELD_NOT_ALLOWED");
+    }
 }
 
 #[test]

@@ -9,7 +9,10 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::other_way::Instead;
-use super::{approves, event_behind, has_approved, interrupted, may_pay, stands_for, throws_of};
+use super::{
+    approves, event_behind, has_approved, interrupted, may_pay, means_approval, stands_for,
+    throws_of,
+};
 use crate::account::words::is_yes;
 use crate::account::{Point, calls, choices, derived, rests, way};
 use crate::back::Spot;
@@ -75,18 +78,34 @@ impl<'c> LeftBehind<'c> {
     pub(in crate::account) fn guard_of(&self, ctx: &Ctx<'_>, name: &str) -> Option<ElementIndex> {
         let guards = |node: &ElementIndex| choices::concerns(ctx, *node, name, false);
         let since = || self.instead.visits.iter().map(|it| it.element);
-        let has_no_guard_ahead = || {
-            let tokens = self.instead.tokens.iter().copied();
-            let ahead = way::can_reach(ctx.model.definition(), tokens, None);
-            !ahead.iter().any(|it| matches!(it, Point::In(node) if guards(node)))
-        };
         let is_due = |node: &ElementIndex| {
-            stands_for(ctx, *node, since())
-                || (since().map(|it| ctx.element(it)).any(|it| may_pay(it) || approves(it))
-                    && has_no_guard_ahead())
+            stands_for(ctx, *node, since()) || self.approves_otherwise(ctx, *node, guards)
         };
         let found = self.nodes.iter().copied().filter(guards).find(is_due);
         found.filter(|_| !self.is_approved(ctx, name))
+    }
+
+    /// True if the flow has come to work or to its end on a way of its own, which leads to what the approval of a
+    /// node means, and to no other guard.
+    fn approves_otherwise(
+        &self,
+        ctx: &Ctx<'_>,
+        node: ElementIndex,
+        guards: impl Fn(&ElementIndex) -> bool,
+    ) -> bool {
+        let tokens = self.instead.tokens.iter().copied();
+        let ahead = way::can_reach(ctx.model.definition(), tokens, None);
+        let since = self.instead.visits.iter().map(|it| it.element);
+        let is_approval = |at: ElementIndex| {
+            matches!(&ctx.element(at).kind,
+                ElementKind::EndEvent(end) if !end.rejected && means_approval(ctx, node, &end.outcome))
+        };
+        let is_there =
+            since.clone().map(|it| ctx.element(it)).any(|it| may_pay(it) || approves(it))
+                || way::tokens(ctx.state()).is_empty();
+        is_there
+            && !ahead.iter().any(|it| matches!(it, Point::In(node) if guards(node)))
+            && ahead.iter().map(|it| it.element()).chain(since).any(is_approval)
     }
 
     /// True if another guard of a variable has approved in their place.
@@ -124,6 +143,11 @@ pub(crate) fn nodes(ctx: &Ctx<'_>) -> BTreeSet<ElementIndex> {
     way.into_iter().filter_map(|it| LeftBehind::at(ctx, it)).flat_map(|it| it.nodes).collect()
 }
 
+/// True if an event or a deadline has chosen the way behind a visit. That is not the way of a decision.
+pub(crate) fn was_left_by_event(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    by_event(ctx, spot).is_some()
+}
+
 /// An event from outside has ended an activity or an event-based gateway, or a deadline has given a word of its own.
 fn by_event(ctx: &Ctx<'_>, spot: Spot) -> Option<Cut> {
     let (state, definition, visit) = (ctx.state(), ctx.model.definition(), spot.visit(ctx.state()));
@@ -141,8 +165,9 @@ fn by_event(ctx: &Ctx<'_>, spot: Spot) -> Option<Cut> {
         let from = events.filter(|it| *it != next).collect();
         return Some(Cut { from, branch, next, at: event.gave.max(event.left) });
     }
-    // An error of a task is thrown by a person.
-    let is_task = matches!(source.kind, ElementKind::UserTask(_));
+    // The error of a task comes from a person or a worker.
+    let is_task =
+        !matches!(source.kind, ElementKind::SubProcess { .. } | ElementKind::CallActivity(_));
     let is_ended = visit.left == 0 && event_behind(ctx, spot).is_some();
     (is_ended && (is_task || interrupted(ctx, spot).is_some())).then(|| Cut {
         from: vec![Point::In(node)],

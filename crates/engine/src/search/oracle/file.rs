@@ -124,6 +124,10 @@ impl<'a> File<'a> {
         self.task(node).map_or(Approval::PLAIN, UserTask::rules)
     }
 
+    pub(super) fn has_guards(&self, node: ElementIndex) -> bool {
+        !self.rules(node).guarded.is_empty()
+    }
+
     /// True if a node guards a variable. `given` are the variables of the start.
     pub(super) fn guards(&self, node: ElementIndex, name: &str, given: &Variables) -> bool {
         self.rules(node)

@@ -67,6 +67,8 @@ pub(super) struct Memory {
     is_split: bool,
     /// True once an administrator has moved it.
     was_moved: bool,
+    /// Where an administrator has moved it last, and whether it has gone back since.
+    moved_to: Option<(ElementIndex, bool)>,
     /// True if it has ended as approved.
     is_approved: bool,
     /// True once a job has gone out.
@@ -180,9 +182,10 @@ impl Oracle<'_> {
         let file = &self.files[memory.file];
         // To ask again after a late change could pay again, and a waived node has no visit to go back to.
         let may_stop = || {
-            family
-                .iter()
-                .any(|it| it.has_late_change || it.has_waiver_for_other(&memory.values.now))
+            let is_late = |it: &Arc<Memory>| {
+                it.has_late_change || it.has_waiver_for_other(&memory.values.now)
+            };
+            family.iter().any(is_late) || memory.has_lost_guard(file)
         };
         let breach = |law, node, message| Err(Breach { law, node: file.id(node).into(), message });
         match (fact, &moment.writer) {
@@ -432,9 +435,22 @@ impl Memory {
             }
             BackKind::Reroute | BackKind::Correct | BackKind::Reopen => {
                 self.was_moved |= !went.operator.is_empty();
+                self.moved_to = Some((went.to, false));
             }
-            BackKind::Return | BackKind::Rejected | BackKind::ToCaller | BackKind::ByCaller => {}
+            BackKind::Return | BackKind::Rejected | BackKind::ToCaller | BackKind::ByCaller => {
+                self.moved_to = self.moved_to.map(|(node, _)| (node, true));
+            }
         }
+    }
+
+    /// True if an administrator has sent it to a guard, a return has undone that, and the guard has not decided
+    /// since. The lines may never lead there again.
+    fn has_lost_guard(&self, file: &File<'_>) -> bool {
+        self.moved_to.is_some_and(|(node, has_gone_back)| {
+            has_gone_back
+                && file.has_guards(node)
+                && self.nodes.get(&node).is_none_or(|it| it.history.word().is_none())
+        })
     }
 
     /// A refusal is read if the lines would have been chosen differently after an approval.

@@ -209,3 +209,16 @@ fn a_called_process_pays_only_a_value_that_was_waived() {
     let again = format!("correct c $amount=900 {admin}\n[2] complete-job pay");
     leads_to(&["c"], name, &format!("{waived}\n{approved}\n{again}"));
 }
+
+#[test]
+fn the_last_check_may_stop_for_a_guard_that_only_an_undone_move_has_led_to() {
+    leads_to(
+        &["pay"],
+        "line by amount, guarded",
+        "start by=ines $amount=100
+         reroute to=a user=root groups=admin reason=search
+         return a user=ann to=initiator resubmit=replay
+         complete s user=ines
+         complete b user=bob decision=approve",
+    );
+}
