@@ -22,6 +22,7 @@ use crate::event::{
 use crate::flow::{join, route};
 use crate::instance::{DECISION, Instance, ItemState, Task, Visit};
 use crate::key::LocalId;
+use crate::model;
 
 use super::target::Spot;
 use super::{rules_of, take_back_results};
@@ -64,7 +65,7 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     let keeps_work = ctx.state().account().went_back_by_itself()
         && is_approval(ctx.state().decision_of(branch))
         && passed.any(|(_, it)| calls::sends(ctx, it.element))
-        && !is_turned_by_word(ctx, branch, &plan);
+        && !is_turned_by_answer(ctx, branch, &plan);
     if let Some(why) = (!keeps_work).then(|| obstacle(ctx, branch, &plan, target)).flatten() {
         warn(ctx, target, &why);
         let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
@@ -89,18 +90,40 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     true
 }
 
-/// True if the task that was done again has another word now, for which lines on the way choose differently.
-fn is_turned_by_word(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> bool {
-    let mut said = Said::at_the_target(ctx, branch, plan);
-    let visits = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
-    !said.news.is_empty()
-        && visits.enumerate().any(|(index, (branch, visit))| {
-            if index > 0 && !ctx.state().forks_at(visit) {
-                said.hear(ctx, branch, visit);
-            }
-            choices::read_at(ctx, visit.element).any(|it| said.news.contains(it))
-                && diverges(ctx, branch, visit, &said.words).is_some()
-        })
+/// True if lines on the way choose differently because of what the people who were asked again have answered: their
+/// word, a variable, or what a script makes of those. A change of a guarded value is followed by itself.
+fn is_turned_by_answer(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> bool {
+    let (state, mut said) = (ctx.state(), Said::at_the_target(ctx, branch, plan));
+    let visits = Vec::from_iter(plan.between.iter().flat_map(|it| in_order(state, branch, it)));
+    let opened = state.account().opening(plan.between[0].element).map_or(u64::MAX, |it| it.at);
+    let mut entered = Vec::from_iter(state.changed_since(opened));
+    entered.retain(|name| state.writer_of(name).is_some() && !choices::is_guarded(ctx, name));
+    // One word for yes is as good as another.
+    let mut both = [state.decision_at(&plan.between[0]), state.decision_of(branch)].into_iter();
+    let is_yes_again = both.all(|it| it.is_none_or(words::is_yes));
+    let leads_to_lines = |name: &str| {
+        let made = ctx.model.made_of(name);
+        let mut read = visits.iter().flat_map(|it| choices::read_at(ctx, it.1.element));
+        read.any(|name| made.iter().any(|it| **it == **name))
+    };
+    visits.iter().enumerate().any(|(index, &(branch, visit))| {
+        if index > 0 && !state.forks_at(visit) {
+            said.hear(ctx, branch, visit);
+        }
+        let (source, news) = (ctx.element(visit.element), said.news.iter().chain(entered.clone()));
+        let carries = |result: &str| {
+            let mut news = said.news.iter().filter(|_| !is_yes_again).chain(entered.clone());
+            news.any(|name| ctx.model.made_of(name).iter().any(|it| **it == *result))
+                && leads_to_lines(result)
+        };
+        let changed = Changed::seen(state, branch, &entered, (&said.words, &said.news));
+        let mut read = choices::read_at(ctx, visit.element);
+        (read.any(|name| news.clone().any(|it| it == name))
+            && diverges(ctx, branch, visit, &said.words).is_some())
+            || (rests::is_script(&source.kind)
+                && model::results(source).any(carries)
+                && changed.touches(ctx, branch, visit.element).is_some())
+    })
 }
 
 /// How many visits after a given one were skipped by going straight back from it. They are older

@@ -283,15 +283,22 @@ fn the_flow_does_not_jump_along_the_way_of_an_event() {
 }
 
 #[test]
-fn the_flow_does_not_jump_past_a_line_that_another_word_takes() {
-    let process = format!(
-        "start s -> m\nuser m who=mia +guarded=amount -> x
-        xor x -> a [= decision = \"escalate\"], price default\n{CFO} -> price\njob price -> pay\n{REST}"
-    );
-    for (word, wanted) in [("approve", "pay"), ("ok", "pay"), ("escalate", "a")] {
-        let acts =
-            format!("{MIA}complete-job price $amount=900; complete m user=mia decision={word}");
-        assert_eq!(state_after(&process, &acts), wanted);
+fn the_flow_does_not_jump_past_a_line_that_the_new_answer_takes() {
+    let copy = |from: &str| format!("eval k do=={from} result=copy -> x");
+    for (before, line, answer) in [
+        ("xor k -> x".to_owned(), "decision = \"escalate\"", "decision=escalate"),
+        (copy("decision"), "copy = \"escalate\"", "decision=escalate"),
+        ("xor k -> x".to_owned(), "board = true", "$board=true"),
+        (copy("board"), "copy = true", "$board=true"),
+    ] {
+        let process = format!(
+            "start s -> m\nuser m who=mia +guarded=amount +words=escalate -> k\n{before}
+            xor x -> a [= {line}], price default\nuser a who=ceo -> price\njob price -> pay\n{REST}"
+        );
+        for (answer, wanted) in [("", "pay"), ("decision=ok $note=1", "pay"), (answer, "a")] {
+            let acts = format!("{MIA}complete-job price $amount=900; complete m user=mia {answer}");
+            assert_eq!(state_after(&process, &acts), wanted, "{answer} in {process}");
+        }
     }
 }
 
