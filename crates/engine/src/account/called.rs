@@ -256,12 +256,13 @@ pub(super) fn refuses(ctx: &Ctx<'_>) -> bool {
         || running(state).any(|it| inside(ctx, it, refuses) == Some(true))
 }
 
-/// True if an approval in the instance of a call that was broken off guards a variable of the caller.
+/// True if an approval in the instance of a call that was broken off guards a variable of the caller. If the call
+/// was waived since, the waiver is compared instead.
 pub(super) fn had_approved(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
-    let approved = ctx
-        .state()
-        .account()
+    let account = ctx.state().account();
+    let approved = account
         .broken_off(visit)
+        .filter(|_| account.passed_over().all(|it| it.0 != visit.element || it.1 < visit.gave))
         .and_then(|call| inside(ctx, call.child, |there| calls::approved(there, None, false)));
     let names = calls::handed(ctx.model, visit.element, name);
     approved.is_some_and(|approved| names.iter().any(|it| approved.contains(it)))

@@ -242,7 +242,7 @@ fn outdated_steps(
 }
 
 /// The steps that a visit relies on, because they were taken at an earlier visit of its node and not since. Each
-/// comes with the vote whose values it has approved.
+/// comes with the first vote of its visit: a later one may have brought values that the step has not seen.
 pub(crate) fn earlier_steps<'s>(
     state: &'s Instance,
     branch: LocalId,
@@ -262,9 +262,8 @@ pub(crate) fn earlier_steps<'s>(
     visits.sort_by_key(|it| std::cmp::Reverse(it.number));
     let (mut known, mut found) = (Vec::from_iter(state.inserted().values()), Vec::new());
     for visit in visits {
+        let vote = visit.decided.iter().map(|it| it.revision).min();
         for (_, step) in &visit.steps {
-            let votes = visit.decided.iter().map(|it| it.revision);
-            let vote = if step.before { votes.min() } else { votes.max() };
             if visit.number < present.number && !known.contains(&step) {
                 found.extend(vote.map(|vote| (step, vote)));
             }

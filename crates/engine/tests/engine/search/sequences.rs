@@ -222,3 +222,36 @@ fn the_last_check_may_stop_for_a_guard_that_only_an_undone_move_has_led_to() {
          complete b user=bob decision=approve",
     );
 }
+
+#[test]
+fn each_of_two_temporary_steps_is_for_the_values_of_its_own_vote() {
+    leads_to(
+        &["a"],
+        "loop, guarded",
+        "start by=ines $amount=100
+         insert after=a who=cy user=root groups=admin reason=search
+         insert after=a who=bob user=root groups=admin reason=search
+         complete draft user=ines
+         complete a user=ann decision=approve
+         complete a user=cy decision=approve
+         complete a user=bob decision=reject $amount=900
+         complete draft user=ines
+         complete a user=ann decision=approve
+         complete a user=bob decision=approve",
+    );
+}
+
+#[test]
+fn a_late_approval_in_a_waived_call_stops_nothing() {
+    leads_to(
+        &[],
+        "call, guarded",
+        "start by=ines $amount=100
+         correct c user=root groups=admin reason=search
+         deliver the start of called
+         withdraw user=ines reason=search
+         correct pay reopen $amount=900 user=root groups=admin reason=search
+         [2] complete b user=bob decision=approve
+         complete-job pay",
+    );
+}
