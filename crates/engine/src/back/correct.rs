@@ -220,25 +220,11 @@ impl Reachable {
     /// # Errors
     /// Why this node is not possible, with all nodes that are.
     pub(super) fn find(&self, ctx: &Ctx<'_>, id: &str) -> Result<Site, Rejection> {
-        self.find_where(ctx, id, Ok)
-    }
-
-    /// The same, if a check accepts the place too.
-    ///
-    /// # Errors
-    /// Why this node is not possible, with all nodes that are.
-    pub(super) fn find_where(
-        &self,
-        ctx: &Ctx<'_>,
-        id: &str,
-        check: impl Fn(Site) -> Result<Site, String>,
-    ) -> Result<Site, Rejection> {
-        let site = |node| self.site(ctx, node).and_then(&check);
         let found = ctx.model.definition().find(id);
         let found = found.ok_or_else(|| "the definition has no such node".to_owned());
-        found.and_then(site).map_err(|why| {
+        found.and_then(|node| self.site(ctx, node)).map_err(|why| {
             let all = (0u32..).map(ElementIndex).zip(&ctx.model.definition().elements);
-            let reachable = all.filter(|(node, _)| site(*node).is_ok());
+            let reachable = all.filter(|(node, _)| self.site(ctx, *node).is_ok());
             Rejection::ReturnTargetNotAllowed {
                 target: id.to_owned(),
                 allowed: reachable.map(|(_, it)| it.id.clone()).collect(),

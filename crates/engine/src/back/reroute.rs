@@ -36,8 +36,7 @@ pub(crate) fn reroute(
     check_admin(ctx, operator)?;
     check_reason(reason)?;
     check_not_ending(ctx, "reroute")?;
-    let reachable = Reachable { why_not: why_not_manual, locate: locate::locate };
-    let site = reachable.find(ctx, to)?;
+    let site = Reachable { why_not: why_not_manual, locate: locate::locate }.find(ctx, to)?;
     let moved = tokens(ctx, from)?;
     let site = match moved.as_slice() {
         [only] => own_place(ctx, *only, &site).unwrap_or(site),
@@ -52,7 +51,7 @@ pub(crate) fn reroute(
     }
     let plan = plan(ctx, &site, &moved, *siblings)?;
     if *siblings == Some(SiblingPolicy::Keep) {
-        reachable.find_where(ctx, to, |site| outside_of_kept(ctx, site, &plan))?;
+        check_kept(ctx, &site, &plan)?;
     }
     let mover = Mover { kind: BackKind::Reroute, operator, reason, variables };
     carry_out(ctx, mover, &site, plan);
@@ -60,15 +59,16 @@ pub(crate) fn reroute(
 }
 
 /// Branches that a return has kept go on only if the flow passes their fork, so a move into it can't keep them.
-fn outside_of_kept(ctx: &Ctx<'_>, site: Site, plan: &Plan) -> Result<Site, String> {
+fn check_kept(ctx: &Ctx<'_>, site: &Site, plan: &Plan) -> Result<(), Rejection> {
     let mut forks = plan.stays.iter().filter_map(|it| ctx.state().region(*it).element);
     let holds = |fork: &_| locate::flow_to(ctx.model.definition(), *fork, site.inward[0]).is_some();
-    let Some(fork) = forks.find(holds) else { return Ok(site) };
-    Err(format!(
+    let Some(fork) = forks.find(holds) else { return Ok(()) };
+    let reason = format!(
         "the branches that a return has kept go on only if the flow passes {}; move to a node before it, \
          or end them with siblings=cancel",
         ctx.element(fork).id
-    ))
+    );
+    Err(Rejection::OperationNotPossible { operation: "reroute", reason })
 }
 
 /// Replays a move of another engine, which may lead to any node.
