@@ -262,7 +262,7 @@ pub(super) fn had_approved(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     let account = ctx.state().account();
     let approved = account
         .broken_off(visit)
-        .filter(|_| account.passed_over().all(|it| it.0 != visit.element || it.1 < visit.gave))
+        .filter(|_| !account.is_passed_over_since(visit.element, visit.gave))
         .and_then(|call| inside(ctx, call.child, |there| calls::approved(there, None, false)));
     let names = calls::handed(ctx.model, visit.element, name);
     approved.is_some_and(|approved| names.iter().any(|it| approved.contains(it)))
@@ -282,7 +282,7 @@ pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     }
     if (has_results && takes_all(source, call) && model::locals(source).next().is_none())
         || opened_at > visit.gave
-        || state.account().passed_over().any(|it| it.0 == visit.element && it.1 > opened_at)
+        || state.account().is_passed_over_since(visit.element, opened_at + 1)
         || state.account().waived_at(DebtKind::Value, visit.gave).is_some()
     {
         return None;

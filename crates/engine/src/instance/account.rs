@@ -192,6 +192,11 @@ impl Account {
         self.seldom.iter().flat_map(|it| it.passed_over.iter().map(|(node, at)| (*node, *at)))
     }
 
+    /// True if a node was waived at a revision or later.
+    pub(crate) fn is_passed_over_since(&self, node: ElementIndex, since: u64) -> bool {
+        self.passed_over().any(|(it, at)| it == node && at >= since)
+    }
+
     /// True while a write would count as that of the last vote.
     pub(crate) fn is_writing(&self) -> bool {
         self.writer.is_some()

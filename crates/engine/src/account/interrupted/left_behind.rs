@@ -68,9 +68,7 @@ impl<'c> LeftBehind<'c> {
             tokens: tokens.map(|it| it.1).collect(),
         };
         let mut nodes = instead.misses(ctx, &cut.from);
-        nodes.retain(|node| {
-            state.account().passed_over().all(|it| it.0 != *node || it.1 < visit.gave)
-        });
+        nodes.retain(|node| !state.account().is_passed_over_since(*node, visit.gave));
         Some(Self { cut, instead, nodes })
     }
 
