@@ -11,7 +11,9 @@ import { end, isAccessible, sees, standalone } from './world.js';
 after(end);
 
 const PASSWORD = '自己选的一个足够长的登录密码';
-const FIRST_DAY = `${new Date().toLocaleDateString('sv', { timeZone: DESK.timezoneId }).slice(0, 8)}01`;
+/** The date in the browsers, which can be a day, and so a year, ahead of this machine's. */
+const today = () => new Date().toLocaleDateString('sv', { timeZone: DESK.timezoneId });
+const FIRST_DAY = `${today().slice(0, 8)}01`;
 const DEPARTMENTS = ['销售部/华北区', '销售部/华南区', '研发部', '财务部'];
 /** By their numbers. The first is the administrator and everybody's head, and the next four lead the others. */
 const NAMES = { 1: '周岚', 3: '陆远', 4: '方芬', 5: '曾敏', 6: '林一诺', 8: '韩雪', 300: '=1+1<b>&' };
@@ -67,7 +69,7 @@ async function setUp(admin) {
   await click(admin, '保存并继续');
   await sees(admin.getByRole('navigation'), '远山科技');
   assert.equal(await admin.getByLabel('时区').inputValue(), 'Asia/Shanghai');
-  for (let year = new Date().getFullYear(); year > 2026; year--) await click(admin, '上一年');
+  for (let year = Number(today().slice(0, 4)); year > 2026; year--) await click(admin, '上一年');
   await click(admin, '加入2026年法定节假日和调休');
   await click(admin, '添加假期…');
   await admin.getByLabel('第一天').fill('2027-01-01');

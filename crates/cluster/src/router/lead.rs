@@ -185,6 +185,10 @@ impl Router {
         let late = || Failure::Unavailable {
             message: format!("node {node} does not lead partition {} yet", group.partition),
         };
+        // A node that has just handed over may not have heard of the new leader yet.
+        if group.leader() == Some(node) && group.barrier.pass().await.is_err() {
+            wait_for(|| group.leader() != Some(node)).await;
+        }
         let mut last = late();
         while group.leader() != Some(node) {
             if Instant::now() > until {

@@ -1,5 +1,6 @@
 //! Real brokers get the events of an instance in order, also after they were killed. And their events come in once.
 
+use std::collections::BTreeSet;
 use std::mem::ManuallyDrop;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -63,7 +64,7 @@ impl Broker {
         delivered(case).await;
         self.kill();
         case.walk(&["n1"]);
-        case.dispatch("paused");
+        paused(case, "").await;
         self.start();
         is_up().await;
         delivered(case).await;
@@ -93,9 +94,20 @@ async fn delivered(case: &Case) {
     .await;
 }
 
-/// An attempt that timed out may have arrived too, so equal ids count once.
+/// Waits for an attempt that fails with a message. Those before it may time out, and the pauses grow.
+async fn paused(case: &Case, message: &str) {
+    within(PATIENCE, "an attempt fails", async || {
+        let all = case.dispatches();
+        let is_it = |it: &Value| it["state"] == "paused" && text(&it["message"]).contains(message);
+        all.as_array()?.iter().any(is_it).then_some(())
+    })
+    .await;
+}
+
+/// An attempt that timed out may arrive too, even after later events, so equal ids count once.
 fn are_the_events_of(case: &Case, mut events: Vec<Value>) {
-    events.dedup_by_key(|it| it["id"].clone());
+    let mut seen = BTreeSet::new();
+    events.retain(|it| seen.insert(it["id"].to_string()));
     assert_eq!(each(&json!(events), "type"), EVENTS.map(|it| format!("quorate.{it}")));
     assert_eq!(each(&json!(events), "id"), each(&case.dispatches(), "idempotency_key"));
 }
@@ -121,9 +133,7 @@ async fn rabbitmq_has_every_event_that_it_confirmed() {
         r#""events""#,
     ));
     let case = start();
-    wait_for("a message without a queue is a failure", || {
-        text(&case.dispatch("paused")["message"]).contains("no queue takes").then_some(())
-    });
+    paused(&case, "no queue takes").await;
     let durable = QueueDeclareOptions { durable: true, ..Default::default() };
     connection
         .create_channel()
