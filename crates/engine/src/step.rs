@@ -251,7 +251,9 @@ fn go_on(
     {
         return Ok(());
     }
-    if let Command::Govern(act) = command {
+    if let Command::Govern(act) = command
+        && account::waivers::may_waive(&act.action)
+    {
         account::waivers::of_move(ctx, before, &act.operator.user);
     }
     account::calls::check_writes(ctx, before)?;

@@ -11,7 +11,9 @@ use expr::Value;
 
 use super::refusals::Read;
 use super::trail::{Trail, has_fallen_through, is_told_apart};
-use super::{Entry, Point, calls, can_reach, choices, refusals, refused_ends, rests, way, words};
+use super::{
+    Entry, Point, calls, can_reach, choices, copies, refusals, refused_ends, rests, way, words,
+};
 use crate::back::Spot;
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
@@ -226,9 +228,11 @@ pub(crate) fn computes(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     let source = ctx.element(visit.element);
     let builds_on_it = |mapping: &[Mapping]| {
         let mut read = ctx.model.read_by_mappings(mapping);
-        mapping[0].target == [name]
-            && read.any(|it| &**it == name)
-            && !ctx.model.copies(&mapping[0], name)
+        let builds_on = |it: &str| {
+            let is_copy = ctx.model.copies(&mapping[0], it);
+            (it == name && !is_copy) || copies::builds_on(ctx, visit.element, (it, is_copy), name)
+        };
+        mapping[0].target == [name] && read.any(|it| builds_on(it))
     };
     let has_computed = |there: &Ctx<'_>| {
         let at = there.state().changed_at(name);
@@ -268,9 +272,45 @@ pub(super) fn had_approved(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     approved.is_some_and(|approved| names.iter().any(|it| approved.contains(it)))
 }
 
-/// The variables whose copies were changed in a called instance that guards them, and did not come back. The
-/// caller has values that nobody there has approved.
+/// The variables that a called instance guards, and of which the caller has values that nobody there has approved.
 pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    not_handed_back(ctx, spot).or_else(|| overwritten(ctx, spot))
+}
+
+/// Those to which the call has handed back something else. What a guard has entered with their vote is approved.
+fn overwritten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let [child] = visit.called[..] else { return None };
+    let is_approved = |there: &Ctx<'_>, name: &str| {
+        let (handed, approved) =
+            (calls::handed(ctx.model, visit.element, name), calls::approved(there, None, false));
+        let visits = there.state().visits_that_stand();
+        let guards = visits
+            .iter()
+            .filter(|it| handed.iter().any(|name| rests::guards(there, it.1.element, name)));
+        let votes = Vec::from_iter(guards.flat_map(|it| &it.1.decided).map(|it| it.revision));
+        there.state().variables().iter().any(|(own, value)| {
+            state.variable(spot.branch, name) == Some(value)
+                && (handed.iter().any(|it| **it == **own)
+                    || approved.contains(&**own)
+                    || there.state().writer_of(own).is_some_and(|it| votes.contains(&it.vote)))
+        })
+    };
+    let mut results = rests::changed(state, spot.branch, visit.gave, 0);
+    results.retain(|it| {
+        it.was_set()
+            && (visit.gave..visit.left).contains(&state.changed_at(&it.name))
+            && state.account().waived_at(DebtKind::Value, visit.gave).is_none()
+            && calls::rests_on(ctx, visit.element, &it.name, false)
+            && inside(ctx, child, |there| is_approved(there, &it.name)) == Some(false)
+    });
+    let names = Vec::from_iter(results.iter().map(|it| it.name.to_string()));
+    (!names.is_empty())
+        .then(|| Entry { names, ..Entry::new(DebtKind::Value, state, spot, visit.gave) })
+}
+
+/// Those whose copies were changed there, and did not come back.
+fn not_handed_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let source = ctx.element(visit.element);
     let ElementKind::CallActivity(call) = &source.kind else { return None };

@@ -294,7 +294,12 @@ pub(super) fn as_if_handed_back<T>(
         });
         copies.values_mut().for_each(|it| *it = now.clone());
         let mut then = Ctx::new(model, ctx.library, state, ctx.now, ctx.limits, &Command::Cancel);
+        let mut around = copies.clone();
+        around.retain(|name, _| {
+            own_values::value_around(state, call.branch, name).is_some_and(|it| change.was(it))
+        });
         then.set_variables(call.branch, &copies);
+        then.set_variables_around(call.branch, &around);
         Some(read(&then, call, &copies))
     });
     found.flatten()
@@ -408,12 +413,23 @@ fn approved_for_call(
     let mut names = guarded_by_callers(caller, is_by_submit, depth);
     let counts = |node| !refusals::is_free_of(caller, call.branch, Point::In(call.element), node);
     names.extend(approved_at(caller, Some(call.branch), is_by_submit, &counts));
+    super::copies::add_to(&mut names, caller.model, call.element);
     names
 }
 
 /// The variables that approvals on the way to a branch guard, also those in callers.
 pub(crate) fn approved_in_family(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<String> {
     &approved(ctx, Some(branch), false) | &guarded_by_callers(ctx, false, DEPTH_MAX)
+}
+
+/// The same without the approvals inside an element.
+pub(super) fn approved_outside(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+) -> BTreeSet<String> {
+    let is_outside = |node| ctx.model.around(node).all(|it| it != element);
+    &approved_at(ctx, Some(branch), false, &is_outside) | &guarded_by_callers(ctx, false, DEPTH_MAX)
 }
 
 /// The variables that a branch sees, and the fields of the start that were left empty.

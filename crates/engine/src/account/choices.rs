@@ -18,7 +18,7 @@ use crate::data::evaluate::{self, DECISIONS};
 use crate::element;
 use crate::event::Automatic;
 use crate::flow::route;
-use crate::instance::{DECISION, Visit};
+use crate::instance::{DECISION, Decision, Visit};
 use crate::key::LocalId;
 use crate::model;
 
@@ -54,10 +54,21 @@ fn of_turned_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>
     guarded.map(|it| it.name).collect()
 }
 
+/// What the lines of a visit have chosen. If the flow has gone straight back from it, the earlier choice holds.
+pub(crate) fn choice_of(visit: &Visit) -> Option<&Decision> {
+    let plan = visit.straight_back.as_ref().filter(|_| visit.done.is_some() && visit.left == 0);
+    visit.decision.as_ref().or_else(|| plan?.between.first()?.decision.as_ref())
+}
+
+/// True if the lines of a visit would now lead to such people.
+pub(crate) fn has_outdated_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> bool {
+    !of_lines(ctx, branch, visit).is_empty()
+}
+
 fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     let (mut names, seen) = inputs_now(ctx, branch, visit);
     // Java code may have read any variable, and may answer anything now.
-    let is_unknown = visit.decision.is_some() && ctx.model.lines_call_beans(visit.element);
+    let is_unknown = choice_of(visit).is_some() && ctx.model.lines_call_beans(visit.element);
     if names.is_empty() && !is_unknown {
         return names;
     }
@@ -68,7 +79,7 @@ fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
         submits.any(|it| it.before.iter().any(|it| it.0 == *name))
     };
     let left_out = LeftOut::by_lines(ctx, visit, &would_take(ctx, branch, visit, Some(&seen)));
-    let for_any = left_out.guards_result(ctx);
+    let for_any = left_out.feeds_guard || left_out.guards_result(ctx);
     names.retain(|name| for_any || left_out.is_concerned(ctx, name, Some(is_by_submit(name))));
     // Whatever has turned the lines, the other way may guard something else that has changed.
     if names.is_empty() && !left_out.near.is_empty() {
@@ -118,7 +129,7 @@ pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, name: &Arc<str>) -> boo
     before.filter(|it| it.gave < visit.gave).any(|it| has_turned(it) == Some(true))
 }
 
-/// The tasks that were left out like that since they approved. They are not asked about the new value of what they
+/// The tasks that were skipped, or left out like that, since they approved. They are not asked about the new value of what they
 /// guard, so their approval says nothing about it either.
 pub(crate) fn lapsed(ctx: &Ctx<'_>, from: Option<LocalId>) -> Vec<ElementIndex> {
     if !rests::may_be_outdated(ctx) {
@@ -136,7 +147,8 @@ pub(crate) fn lapsed(ctx: &Ctx<'_>, from: Option<LocalId>) -> Vec<ElementIndex> 
             && rests::changed(state, spot.branch, visit.left, 0).iter().any(is_left_out)
     };
     let current = way::current(ctx.model.definition(), state, None).into_iter();
-    current.filter(has_lapsed).map(|it| it.visit(state).element).collect()
+    let lapsed = current.filter(|it| has_lapsed(it) || super::skipped::has_lapsed(ctx, *it));
+    lapsed.map(|it| it.visit(state).element).collect()
 }
 
 /// The variables that the lines of a visit read and that have changed since, and all that the lines would see now.
@@ -145,9 +157,12 @@ pub(super) fn inputs_now(
     branch: LocalId,
     visit: &Visit,
 ) -> (Vec<Arc<str>>, Variables) {
-    let (Some(choice), state) = (&visit.decision, ctx.state()) else { return Default::default() };
+    let (Some(choice), state) = (choice_of(visit), ctx.state()) else { return Default::default() };
     // The local variables of a later node are not what these lines would read.
-    let now = |name: &str| state.held_by(state.holder_around(branch, name)?)?.get(name);
+    let held = |name: &str| state.held_by(state.holder_around(branch, name)?)?.get(name);
+    let now = |name: &str| {
+        held(name).or_else(|| locals::handed_on(ctx.model, visit.element, name).find_map(held))
+    };
     let differs = |name: &&Arc<str>| {
         ![DECISION, DECISIONS].contains(&&***name)
             && state.changed_at(name) > visit.gave.max(visit.left)
@@ -166,6 +181,14 @@ pub(crate) fn read_at<'a>(ctx: &Ctx<'a>, at: ElementIndex) -> impl Iterator<Item
     flows.filter_map(|it| it.condition.as_ref()).flat_map(|it| model.read_by(it))
 }
 
+/// True unless it is certain that the lines of a visit would choose as they did.
+pub(crate) fn would_differ(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> bool {
+    let now = route::choose(ctx, branch, visit.element, &inputs_now(ctx, branch, visit).1);
+    let taken = visit.decision.as_ref().map(|it| &it.flows);
+    ctx.model.lines_call_beans(visit.element)
+        || now.ok().flatten().map(|it| it.flows).as_ref() != taken
+}
+
 /// The flows that a visit has not taken, and would take with these values. If the values are not known, or
 /// no line accepts them, it may take any.
 pub(super) fn would_take(
@@ -177,7 +200,7 @@ pub(super) fn would_take(
     let values = values.filter(|_| !ctx.model.lines_call_beans(visit.element));
     let now = values.and_then(|it| route::choose(ctx, branch, visit.element, it).ok().flatten());
     let mut flows = now.map_or_else(|| ctx.element(visit.element).outgoing.clone(), |it| it.flows);
-    flows.retain(|flow| visit.decision.as_ref().is_some_and(|it| !it.flows.contains(flow)));
+    flows.retain(|flow| choice_of(visit).is_some_and(|it| !it.flows.contains(flow)));
     flows
 }
 
@@ -192,6 +215,8 @@ pub(super) struct LeftOut {
     far: Vec<ElementIndex>,
     /// True if a refusal is among them, or if the other way does not lead to work that is still to go out.
     refuses: bool,
+    /// True if only one of the ways computes something that goes into what is guarded behind both.
+    pub(super) feeds_guard: bool,
 }
 
 impl LeftOut {
@@ -232,7 +257,7 @@ impl LeftOut {
     /// Those behind flows that a visit has not taken.
     pub(super) fn by_lines(ctx: &Ctx<'_>, visit: &Visit, flows: &[FlowIndex]) -> Self {
         let target = |flow: &FlowIndex| Point::In(ctx.model.definition().flow(*flow).target);
-        let taken = visit.decision.iter().flat_map(|it| &it.flows).map(target);
+        let taken = choice_of(visit).into_iter().flat_map(|it| &it.flows).map(target);
         let others: Vec<Point> = flows.iter().map(target).collect();
         Self::between(ctx, visit, &taken.collect::<Vec<_>>(), &others)
     }
@@ -286,7 +311,10 @@ impl LeftOut {
         let refuses = near.iter().any(is_refusal)
             || own.difference(&other).any(is_still_to_go_out)
             || far.iter().any(|it| is_refusal(it) && is_chosen_by_result(ctx, *it));
-        Self { near: near.into_iter().collect(), far: far.into_iter().collect(), refuses }
+        let apart = own.difference(&other).filter(|it| passed.contains(it)).chain(&near);
+        let feeds_guard = is_guarded_result(ctx, apart.copied(), &other);
+        let [near, far] = [near, far].map(Vec::from_iter);
+        Self { near, far, refuses, feeds_guard }
     }
 
     /// True if a task on the other way guards what a script or a mapping makes. Any variable may go into that.
@@ -313,6 +341,17 @@ impl LeftOut {
             || self.near.iter().chain(&self.far).any(is_guarding)
             || (self.refuses && made.iter().any(|it| is_guarded(ctx, it)))
     }
+}
+
+/// True if one of these nodes guards what one of some steps computes, or what is made of that.
+fn is_guarded_result(
+    ctx: &Ctx<'_>,
+    steps: impl Iterator<Item = ElementIndex>,
+    nodes: &BTreeSet<ElementIndex>,
+) -> bool {
+    let results = steps.flat_map(|it| model::results(ctx.element(it)));
+    let mut made = results.flat_map(|it| ctx.model.made_of(it));
+    made.any(|name| nodes.iter().any(|it| concerns(ctx, *it, &name, false)))
 }
 
 /// The events and handlers that what an element throws may set off.

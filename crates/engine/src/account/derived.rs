@@ -19,7 +19,7 @@ use expr::Value;
 use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
 use super::interrupted::left_behind::LeftBehind;
-use super::{Entry, calls, rests, times, way};
+use super::{Entry, calls, copies, rests, times, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -45,8 +45,7 @@ pub(super) fn outdated(ctx: &Ctx<'_>, spots: &[Spot]) -> Vec<Entry> {
     walk.found.into_iter().map(entry).collect()
 }
 
-/// The variables that have got another value, and that may concern anybody. What a script of the file has
-/// changed is left out: walking the way again would change it again.
+/// The variables that have got another value, and that may concern anybody.
 fn followed(ctx: &Ctx<'_>) -> BTreeSet<Arc<str>> {
     let (state, mut found) = (ctx.state(), BTreeMap::new());
     for change in state.account().changes_since(0) {
@@ -56,21 +55,68 @@ fn followed(ctx: &Ctx<'_>) -> BTreeSet<Arc<str>> {
             *found.entry(name.clone()).or_insert(false) |= is_by_submit;
         }
     }
-    let is_by_script = |name: &str| {
-        state.visits_that_stand().into_iter().any(|(_, it)| {
-            rests::is_script(&ctx.element(it.element).kind)
-                && (it.gave..it.left).contains(&state.changed_at(name))
-        })
-    };
     let may_call_any = |it| {
         matches!(&ctx.element(it).kind,
             ElementKind::CallActivity(call) if matches!(call.called, Text::Expression(_)))
     };
+    let is_result_guarded = !found.is_empty() && guards_result(ctx);
     found.retain(|name, is_by_submit| {
         let concerns = |it| may_call_any(it) || choices::concerns(ctx, it, name, *is_by_submit);
-        (ctx.model.guards_derived() || choices::all(ctx).any(concerns)) && !is_by_script(name)
+        is_result_guarded || choices::all(ctx).any(concerns)
     });
     found.into_keys().collect()
+}
+
+/// True if a task here or in a called process may guard something that the process computes.
+fn guards_result(ctx: &Ctx<'_>) -> bool {
+    let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
+    ctx.model.guards_derived()
+        || (ctx.model.has_calls() && results.any(|it| choices::is_guarded(ctx, it)))
+}
+
+/// True if a script has overwritten a variable only to go on with a computation, such as `total = total + tax`. That
+/// is so if, since a revision, nobody has written one of its sources, and no choice has rested on one of its results.
+fn is_computed_on(ctx: &Ctx<'_>, name: &str, reader: &Visit, since: u64) -> bool {
+    let (state, at) = (ctx.state(), ctx.state().changed_at(name));
+    let visits = state.visits_that_stand();
+    let mut visits = visits.iter().map(|it| it.1);
+    let has_written = |it: &Visit| {
+        rests::is_script(&ctx.element(it.element).kind) && (it.gave..it.left).contains(&at)
+    };
+    if !visits.clone().any(has_written) {
+        return false;
+    }
+    let written = state.account().changes_since(since).filter(|it| it.writer.is_some());
+    let mut written = written.flat_map(|it| &it.before).map(|it| &it.0);
+    let mut results = ctx.model.made_of(name);
+    results.remove(name);
+    let rests_on_a_result = |node| {
+        let asked = ctx.model.asks_at(node).flat_map(|it| ctx.model.read_by(it));
+        asked.chain(choices::read_at(ctx, node)).any(|it| results.contains(&**it))
+            || results.iter().any(|it| rests::guards(ctx, node, it))
+    };
+    !written.any(|it| **it == *name || ctx.model.made_of(it).contains(name))
+        && !visits.any(|it| {
+            (since.min(reader.gave)..at).contains(&it.gave) && rests_on_a_result(it.element)
+        })
+}
+
+/// True if the present value of a variable is a result of a visit.
+fn has_computed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    (visit.gave..visit.left).contains(&ctx.state().changed_at(name))
+        && model::results(ctx.element(visit.element)).any(|it| it == name)
+}
+
+/// True if the process has overwritten the only source of a result with the value that a guard has seen in that.
+fn is_written_back(ctx: &Ctx<'_>, step: Step<'_>, name: &str, cause: &Stale) -> bool {
+    let saw = step.visit.guarded.as_ref().and_then(|it| it.get(name));
+    let visits = ctx.state().visits_that_stand();
+    cause.sources.keys().all(|source| {
+        saw.is_some()
+            && ctx.model.made_of(name).contains(&**source)
+            && ctx.state().variable(step.spot.branch, source) == saw
+            && visits.iter().any(|it| it.1.gave > step.at && has_computed(ctx, it.1, source))
+    })
 }
 
 /// True for a variable whose first value is a change too: a node names it, or the start has left its field empty.
@@ -157,7 +203,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         for (branch, index, leaves) in state.passages() {
             let spot = Spot { branch, index };
             let (visit, number) = (spot.visit(state), self.call.unwrap_or(steps.len()));
-            let at = if leaves { visit.gave.max(visit.left) } else { entered_at(state, spot) };
+            let at = if leaves { left_at(state, visit) } else { began_at(state, spot) };
             // A run takes no flow, so nobody knows where its own writes end.
             let until = if leaves && visit.left == 0 { u64::MAX } else { at };
             let step = Step { number, spot, visit, at, until };
@@ -183,21 +229,38 @@ impl<'w, 'a> Walk<'w, 'a> {
 
     /// The stale values, with the variables themselves that have changed since a revision.
     fn seen(&self, step: Step<'_>, since: u64) -> Values {
-        self.with_changes(step, since, rests::Changed::was_set)
+        self.with_changes(self.values.clone(), step, since, rests::Changed::was_set)
     }
 
     /// The same for the expressions of a step. These also read a variable that has no value yet.
     fn read(&self, step: Step<'_>) -> Values {
-        self.with_changes(step, step.at, |it| it.was_set() || is_expected(self.ctx, &it.name))
+        self.read_over(self.values.clone(), step)
+    }
+
+    fn read_over(&self, values: Values, step: Step<'_>) -> Values {
+        let counts = |it: &rests::Changed| it.was_set() || is_expected(self.ctx, &it.name);
+        self.with_changes(values, step, step.at, counts)
+    }
+
+    /// Adds the changes since a visit has handed variables back. Others may have given them their old values again.
+    fn and_later(&self, values: Values, step: Step<'_>) -> Values {
+        let (gave, left, account) = (step.visit.gave, step.visit.left, self.ctx.state().account());
+        let counts =
+            |it: &rests::Changed| it.was_set() && account.was_changed(&it.name, gave, left);
+        if left == 0 || computed::gives(self.ctx.element(step.visit.element)) {
+            return values;
+        }
+        self.with_changes(values, step, left, counts)
     }
 
     fn with_changes(
         &self,
+        mut seen: Values,
         step: Step<'_>,
         since: u64,
         counts: impl Fn(&rests::Changed) -> bool,
     ) -> Values {
-        let (state, branch, mut seen) = (self.ctx.state(), step.spot.branch, self.values.clone());
+        let (state, branch) = (self.ctx.state(), step.spot.branch);
         let waived = state.account().waived_at(DebtKind::Value, step.visit.gave);
         let since = since.max(waived.unwrap_or(0));
         if self.changed.iter().all(|name| state.changed_at(name) <= since) {
@@ -207,9 +270,18 @@ impl<'w, 'a> Walk<'w, 'a> {
             if self.changed.contains(&it.name)
                 && counts(&it)
                 && !computed::was_own(self.ctx, branch, &it.name)
+                && !is_computed_on(self.ctx, &it.name, step.visit, since)
+                && !has_computed(self.ctx, step.visit, &it.name)
             {
                 let value = state.variable(branch, &it.name).cloned().unwrap_or(Value::Null);
+                seen.make_way(&it.name, since);
                 seen.add_source(it.name, it.is_by_submit, step.number, value);
+            }
+        }
+        for (name, value) in copies::changed_and_gone(self.ctx, step.spot, since) {
+            if self.changed.contains(&name) {
+                seen.make_way(&name, since);
+                seen.add_source(name, false, step.number, value);
             }
         }
         seen
@@ -218,9 +290,10 @@ impl<'w, 'a> Walk<'w, 'a> {
     /// Makes the local variables of a visit, and judges who takes part in it.
     fn enter(&mut self, step: Step<'_>) {
         let (ctx, element) = (self.ctx, step.visit.element);
-        let (source, mut seen) = (ctx.element(element), self.read(step));
+        let (source, mut seen) = (ctx.element(element), self.and_later(self.read(step), step));
         let is_run = computed::is_run(ctx.state(), step.spot.branch, element);
         self.judge_called(step, &seen);
+        self.judge_listed(step, &seen);
         let mut made = Vec::new();
         if let (Some(Repeat::MultiInstance(rules)), false) = (&source.extras().repeat, is_run) {
             let runs = seen.cause(ctx.model.read_by_runs(element));
@@ -240,6 +313,8 @@ impl<'w, 'a> Walk<'w, 'a> {
         self.ask(step, false);
         if is_run || source.extras().repeat.is_none() {
             made = self.mapped(step, &mut seen, &source.extras().inputs, None);
+            let copies = made.iter_mut().filter_map(|it| it.1.as_mut());
+            copies.filter(|_| step.visit.left > 0).for_each(|it| it.outlast(ctx.state(), step.at));
         }
         let has_inputs = !made.is_empty() && !source.extras().inputs.is_empty();
         self.values.set(made);
@@ -316,18 +391,21 @@ impl<'w, 'a> Walk<'w, 'a> {
         if !made.is_empty() {
             self.values.set(made.clone());
             self.calculate(step);
+            self.judge_guards(step);
         }
         self.choose(step);
         made
     }
 
-    /// A task that guards a variable is asked again if that would have another value now. So is one that the flow
+    /// A task that guards a variable is asked again if that may have another value now. So is one that the flow
     /// has gone on without.
     fn judge_guards(&mut self, step: Step<'_>) {
         let (ctx, node) = (self.ctx, step.visit.element);
         let is_task = matches!(ctx.element(node).kind, ElementKind::UserTask(_));
         let differing = self.values.differing(ctx.state(), step.spot.branch);
-        let made = differing.filter(|(name, it)| it.is_known() && it.through.contains(*name));
+        let made = differing.filter(|(name, it)| {
+            it.is_by_file && it.through.contains(*name) && !is_written_back(ctx, step, name, it)
+        });
         let guarded = made.filter_map(|(name, it)| {
             let own = (is_task && rests::guards(ctx, node, name)).then_some(node);
             Some((own.or_else(|| LeftBehind::at(ctx, step.spot)?.guard_of(ctx, name))?, it.clone()))
@@ -341,7 +419,7 @@ impl<'w, 'a> Walk<'w, 'a> {
     /// [`choices::outdated_by`], but those of a called instance concern its caller too.
     fn choose(&mut self, step: Step<'_>) {
         let (ctx, visit) = (self.ctx, step.visit);
-        if visit.decision.is_none() {
+        if choices::choice_of(visit).is_none() {
             return;
         }
         let read = || choices::read_at(ctx, visit.element);
@@ -367,7 +445,7 @@ impl<'w, 'a> Walk<'w, 'a> {
     }
 
     /// A choice is outdated if its cause concerns somebody whom it has left out. So is one that has left out
-    /// who guards a variable in between, if that is known to differ.
+    /// who guards a variable that the file computes in between.
     fn judge(&mut self, step: Step<'_>, cause: Option<Stale>, left_out: &LeftOut) {
         if self.refused.is_none() && left_out.refuses() {
             self.refused.clone_from(&cause);
@@ -375,7 +453,8 @@ impl<'w, 'a> Walk<'w, 'a> {
         let Some(cause) = cause.filter(|_| self.spots.contains(&step.spot)) else { return };
         let (ctx, is_known) = (self.ctx, cause.is_known());
         let guards = |name: &Arc<str>| left_out.is_concerned(ctx, name, None);
-        let guards_between = is_known && cause.through.iter().any(guards);
+        let guards_between =
+            cause.is_by_file && (left_out.feeds_guard || cause.through.iter().any(guards));
         for (name, is_by_submit) in cause.sources {
             if guards_between || left_out.is_concerned(ctx, &name, is_known.then_some(is_by_submit))
             {
@@ -383,6 +462,18 @@ impl<'w, 'a> Walk<'w, 'a> {
             }
         }
     }
+}
+
+/// The revision at which the token left a visit. Going straight back takes no flow, so there it is that of the last
+/// write of its votes.
+fn left_at(state: &Instance, visit: &Visit) -> u64 {
+    if visit.left > 0 || visit.straight_back.is_none() {
+        return visit.gave.max(visit.left);
+    }
+    let is_own = |vote: u64| visit.decided.iter().any(|it| it.revision == vote);
+    let changes = state.account().changes_at(visit.gave);
+    let own = changes.filter(|it| it.1.writer.as_ref().is_some_and(|it| is_own(it.vote)));
+    own.map(|it| it.0).fold(visit.gave, u64::max)
 }
 
 /// The revision at which the token came to a visit.
@@ -402,4 +493,15 @@ pub(super) fn entered_at(state: &Instance, mut spot: Spot) -> u64 {
             return spot.visit(state).gave;
         }
     }
+}
+
+/// The revision at which the work of a visit began. A move back sets variables before that.
+pub(super) fn began_at(state: &Instance, spot: Spot) -> u64 {
+    let (visit, at) = (spot.visit(state), entered_at(state, spot));
+    if state.account().came_back_at(visit) != Some(at) {
+        return at;
+    }
+    let opened = state.account().opening(visit.element).map(|it| it.at).filter(|it| *it > at);
+    let inside = state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1.gave);
+    inside.chain(opened).fold(visit.gave, u64::min)
 }

@@ -12,12 +12,12 @@ use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 use super::way::is_decision;
 use super::{
     Entry, Point, called, calls, can_approve, can_reach, choices, has_effect, refusals, rests,
-    still_to_come, tokens, way,
+    still_to_come, tokens, waivers, way,
 };
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::element::{compensation, waiting};
-use crate::event::BranchStopped;
+use crate::event::{BranchStopped, DebtKind};
 use crate::instance::{ActivityState, Instance, Measure, Place, Stage, Visit};
 use crate::key::LocalId;
 use crate::{approval, is_refusal};
@@ -99,6 +99,41 @@ fn about_to_refuse(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
     refusing.map(|it| it.1.element).collect()
 }
 
+/// True if a scope has open work that must not be cancelled: a guard is asked again, or a task can only be refused.
+pub(crate) fn has_open_debt(ctx: &Ctx<'_>, scope: LocalId) -> bool {
+    let region = ctx.state().region(scope);
+    let refusing = about_to_refuse(ctx, region.parent.unwrap_or(Instance::ROOT_BRANCH));
+    let mut around = asked_again(ctx).chain(refusing).flat_map(|it| ctx.model.around(it));
+    ctx.state().is_alive(scope) && around.any(|it| Some(it) == region.element)
+}
+
+/// The running calls in which a refusal is not read yet, or a node has to decide again. A payment waits for them even
+/// if one of their events has started it.
+fn undecided_calls(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
+    let state = ctx.state();
+    let is_undecided = |there: &Ctx<'_>| {
+        let has_lost = |it: (ElementIndex, (u32, u64))| has_not_passed(there, it.0, it.1.0);
+        !refusals::standing(there, None).is_empty()
+            || asked_again(there).next().is_some()
+            || there.state().lost_says().any(has_lost)
+            || !undecided_calls(there, Instance::ROOT_BRANCH).is_empty()
+    };
+    let open = state.activities().having(Measure::Calls).filter(|(_, it)| {
+        let ActivityState::Call(call) = &it.state else { return false };
+        ctx.model.is_main(it.element)
+            && !state.is_of_another_run(it.branch, branch)
+            && call.child.is_some_and(|it| called::inside(ctx, it, is_undecided) == Some(true))
+    });
+    open.map(|it| it.1.element).collect()
+}
+
+/// True if a node of the flow has not been passed in this visit or a later one.
+fn has_not_passed(ctx: &Ctx<'_>, node: ElementIndex, visit: u32) -> bool {
+    let has_passed =
+        |it: &Visit| it.element == node && it.number >= visit && (it.done.is_some() || it.left > 0);
+    ctx.model.is_main(node) && !ctx.state().visits_that_stand().iter().any(|it| has_passed(it.1))
+}
+
 /// True in an event sub-process that a timer starts beside the flow, such as a reminder.
 fn is_of_timer(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let around = ctx.model.around(ctx.element(element).parent);
@@ -138,7 +173,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
                         .contains(&element))
         };
         let is_free = state.is_of_another_run(it.entry.spot.branch, branch)
-            || (it.is_carried() && refusals::was_set_off(ctx, branch, it.entry.id))
+            || (it.is_carried() && refusals::has_set_off(ctx, it.entry.id, (branch, element)))
             || (it.may_be_mended && !needs_it());
         !is_free
     });
@@ -146,11 +181,14 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     nodes.extend(undone(ctx, branch, element));
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
     nodes.extend(about_to_refuse(ctx, branch));
-    // Another token may still bring a temporary step to a node that this one has passed.
+    if refusals::was_set_off(ctx, branch, 0) && calls::leads_to_payment(ctx, element) {
+        nodes.extend(undecided_calls(ctx, branch));
+    }
+    // Another token may have a temporary step at a node that this one has passed, or still bring one there.
     let steps = state.inserted().iter().filter(|(id, _)| state.account().visits_before(**id) > 0);
     let is_behind =
         |node: &ElementIndex| still_to_come(definition, &[Point::Out(*node)]).contains(&element);
-    nodes.extend(steps.map(|(_, it)| it.element).filter(is_behind));
+    nodes.extend(steps.map(|(_, it)| it.element).chain(with_open_steps(ctx)).filter(is_behind));
     // The flow has gone back to before these forks, and this branch has stayed.
     let regions = state.branches_around(branch).map(|it| state.branch(it).region);
     let forks = regions.filter(|it| state.is_aside(*it)).filter_map(|it| state.region(it).element);
@@ -173,6 +211,16 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
         || refusals.iter().any(|it| it.may_be_read_at(ctx, &others.tokens, Some(&others.reach)))
 }
 
+/// The nodes at which a temporary step is open that was not waived.
+fn with_open_steps(ctx: &Ctx<'_>) -> Vec<ElementIndex> {
+    let state = ctx.state();
+    let tasks = state.activities().having(Measure::Tasks).filter(|(task, _)| {
+        approval::step_of(state, **task)
+            .is_some_and(|it| !waivers::covers(ctx, DebtKind::Step, it.0.into()))
+    });
+    tasks.map(|it| it.1.element).collect()
+}
+
 /// The nodes that guard something, were asked again, and have not been passed since.
 pub(super) fn asked_again(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
     ctx.state().account().asked_again().filter(|node| {
@@ -186,14 +234,10 @@ pub(super) fn asked_again(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
 fn undone(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<ElementIndex> {
     let state = ctx.state();
     let is_awaited = |&(node, (visit, at)): &(ElementIndex, (u32, u64))| {
-        let has_passed = |it: &Visit| {
-            it.element == node && it.number >= visit && (it.done.is_some() || it.left > 0)
-        };
         let is_guarded = |it: &rests::Changed| choices::concerns(ctx, node, &it.name, false);
-        ctx.model.is_main(node)
+        has_not_passed(ctx, node, visit)
             && (calls::leads_to_payment(ctx, work)
                 || rests::changed(state, branch, at, 0).iter().any(is_guarded))
-            && !state.visits_that_stand().iter().any(|it| has_passed(it.1))
     };
     state.lost_says().filter(is_awaited).map(|it| it.0).collect()
 }

@@ -36,7 +36,7 @@ struct Interrupted<'a> {
 }
 
 /// The boundary event that has ended a visit.
-fn event_behind(ctx: &Ctx<'_>, spot: Spot) -> Option<ElementIndex> {
+pub(super) fn event_behind(ctx: &Ctx<'_>, spot: Spot) -> Option<ElementIndex> {
     let path = &ctx.state().branch(spot.branch).path;
     let event = path.get(spot.index + 1)?.element;
     ctx.element(path[spot.index].element).boundary.contains(&event).then_some(event)
@@ -78,7 +78,7 @@ fn interrupted<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
         .then_some(Interrupted { element, region, since, at, triggers })
 }
 
-pub(super) fn throws_of(element: &Element) -> &[Throw] {
+pub(crate) fn throws_of(element: &Element) -> &[Throw] {
     match &element.kind {
         ElementKind::EndEvent(end) => &end.throws,
         ElementKind::ThrowEvent(throws) => throws,

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::{
-    Entry, Point, called, calls, can_approve, debts, elsewhere, interrupted, locals, open_work,
-    pays, recount, refusals, rests, tokens, waivers, way,
+    Entry, Point, called, calls, can_approve, copies, debts, elsewhere, interrupted, locals,
+    open_work, pays, recount, refusals, rests, tokens, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -61,6 +61,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
     found.retain(|it| ctx.model.is_main(element) || !ctx.model.is_main(it.element));
     let mut others = elsewhere::unsettled(ctx, branch, element);
     others.extend(locals::hidden(ctx, branch, element));
+    others.extend(copies::missing_at(ctx, branch, element));
     others.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
     found.extend(others);
     let mut names = calls::changed_against_callers(ctx, branch);
@@ -131,7 +132,10 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
     let state = ctx.state();
     let has_waiver = state.account().passed_over().next().is_some();
     if state.changed_since(before.revision()).next().is_none()
-        || (state.parent().is_none() && !has_waiver && rests::outdated(ctx, None).is_empty())
+        || (state.parent().is_none()
+            && !has_waiver
+            && !ctx.model.has_guarded_copies()
+            && rests::outdated(ctx, None).is_empty())
     {
         return Vec::new();
     }
@@ -146,8 +150,10 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
 /// Keeps an instance without tokens from ending as approved at an element. True if it did.
 pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex, outcome: &str) -> bool {
     let mut found = missing(ctx, None);
-    let replaced = rests::outdated_in_replaced_flow(ctx).into_iter();
-    found.extend(replaced.filter(|it| interrupted::means_approval(ctx, it.element, outcome)));
+    let mut others = rests::outdated_in_replaced_flow(ctx);
+    others.extend(copies::left_inside(ctx, None, element));
+    others.retain(|it| interrupted::means_approval(ctx, it.element, outcome));
+    found.extend(others);
     let Some(message) = message(ctx, &found) else { return false };
     ctx.raise(None, Instance::ROOT_BRANCH, element, IncidentCode::NotEarned, message);
     true
@@ -155,7 +161,12 @@ pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex, outcome: &str)
 
 fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
     const TOLD_MAX: usize = 10;
-    let told: Vec<String> = missing.iter().take(TOLD_MAX).map(|it| it.told(ctx)).collect();
+    let mut told: Vec<String> = Vec::new();
+    for reason in missing.iter().take(TOLD_MAX).map(|it| it.told(ctx)) {
+        if !told.contains(&reason) {
+            told.push(reason);
+        }
+    }
     let oldest = missing.iter().min_by_key(|it| it.spot.visit(ctx.state()).gave)?;
     Some(format!(
         "the approval is not earned: {}; {} to waive this",

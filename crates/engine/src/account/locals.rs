@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Repeat, Text};
+use bpmn::{ElementIndex, ElementKind, Mapping, Repeat, Text};
 use expr::Value;
 
 use super::{Entry, Point, calls, can_reach, choices, derived, elsewhere, rests, way};
@@ -14,6 +14,31 @@ use crate::instance::{DECISION, Holder, Instance, Visit};
 use crate::key::LocalId;
 use crate::model::{self, Model};
 use crate::rejection::Rejection;
+
+/// Who holds a variable for the visit that a branch had at a revision. A copy that an activity has under the same
+/// name is only for the visits in there, not for those before it, nor for those in a sub-process that has ended.
+pub(super) fn holder_on_way(state: &Instance, (branch, at): (LocalId, u64), name: &str) -> Holder {
+    let is_for_others = |holder: LocalId| {
+        let mut regions =
+            state.branches_around(branch).map(|it| state.region(state.branch(it).region));
+        match regions.find(|it| it.parent == Some(holder)) {
+            Some(region) => !region.open,
+            None => match &state.branch(holder).path[..] {
+                [.., last] if last.region.is_some() => true,
+                [.., before, _] => at <= before.gave.max(before.left),
+                _ => false,
+            },
+        }
+    };
+    let mut holder = state.holder_of(branch, name);
+    while let Some(Holder::Branch(own)) = holder
+        && is_for_others(own)
+        && let Some(outer) = state.holder_around(own, name)
+    {
+        holder = Some(outer);
+    }
+    holder.unwrap_or(Holder::Region(Instance::ROOT_REGION))
+}
 
 /// The variable for the item of a run, if the collection of an element is made of a variable.
 pub(super) fn item_of<'m>(
@@ -33,7 +58,7 @@ pub(super) fn item_of<'m>(
 }
 
 /// The local variables of an element that are made of a variable.
-fn made_of(model: &Model, element: ElementIndex, name: &str) -> Vec<String> {
+pub(super) fn made_of(model: &Model, element: ElementIndex, name: &str) -> Vec<String> {
     let mut found = Vec::from_iter(item_of(model, element, name).cloned());
     for mapping in &model.definition().element(element).extras().inputs {
         let mut read = model.read_by_mappings(std::slice::from_ref(mapping));
@@ -44,6 +69,37 @@ fn made_of(model: &Model, element: ElementIndex, name: &str) -> Vec<String> {
     found
 }
 
+/// A variable, and those that sub-processes map out to it.
+pub(super) fn mapped_out_to<'m>(model: &'m Model, name: &'m str) -> Vec<&'m str> {
+    let (mut found, mut next) = (vec![name], 0);
+    while let Some(&name) = found.get(next) {
+        let all = model.definition().elements.iter();
+        let scopes = all.filter(|it| matches!(it.kind, ElementKind::SubProcess { .. }));
+        let outputs = scopes.flat_map(|it| it.extras().outputs.chunks(1));
+        let own = outputs.filter(|it| it[0].target.first().is_some_and(|it| it == name));
+        for read in own.flat_map(|it| model.read_by_mappings(it)) {
+            if !found.contains(&&**read) {
+                found.push(read);
+            }
+        }
+        next += 1;
+    }
+    found
+}
+
+/// The names under which the sub-processes around an element map a variable out as it is, from the inside out.
+pub(super) fn handed_on<'m>(
+    model: &'m Model,
+    element: ElementIndex,
+    mut name: &'m str,
+) -> impl Iterator<Item = &'m str> {
+    model.around(element).skip(1).filter_map(move |scope| {
+        let mut outputs = model.definition().element(scope).extras().outputs.iter();
+        name = outputs.find(|it| it.target.len() == 1 && model.copies(it, name))?.target.first()?;
+        Some(name)
+    })
+}
+
 /// True if a task guards a local variable of its own that is made of a variable.
 pub(super) fn is_guarded_as_local(ctx: &Ctx<'_>, task: ElementIndex, name: &str) -> bool {
     let guarded = &rules_of(ctx, task).guarded;
@@ -51,7 +107,7 @@ pub(super) fn is_guarded_as_local(ctx: &Ctx<'_>, task: ElementIndex, name: &str)
 }
 
 /// True if a task in an element guards a variable that the element sees, or what is made of it there.
-fn is_guarded_in(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+pub(super) fn is_guarded_in(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
     match &ctx.element(element).kind {
         ElementKind::UserTask(_) => rests::guards(ctx, element, name),
         ElementKind::CallActivity(_) => calls::rests_on(ctx, element, name, false),
@@ -76,7 +132,7 @@ pub(super) fn feeds_guard(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> b
 }
 
 /// The variables that have changed since a sub-process or a repeated call made guarded local variables of
-/// them. Its own results are no change.
+/// them. A guarded copy that it maps back is no change.
 pub(super) fn of_holder(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -93,12 +149,39 @@ pub(super) fn of_holder(
     let first = region.branches.first().and_then(|it| state.branch(*it).path.first());
     let began = first.map_or(visit.gave, |it| it.gave.min(visit.gave)).max(waived);
     let ended = if region.open { u64::MAX } else { visit.gave };
-    let is_of_others = |name: &str| {
-        state.account().was_changed(name, began, ended)
-            || (visit.left > 0 && state.account().was_changed(name, visit.left, u64::MAX))
+    // The guards inside see for themselves what becomes of a copy under the same name.
+    let is_source = |name: &str, holder: Holder| {
+        let mut others = made_of(ctx.model, visit.element, name).into_iter();
+        holder == holder_on_way(state, (branch, began), name)
+            || others.any(|it| it != name && is_guarded_in(ctx, visit.element, &it))
     };
-    let changed = rests::changed(state, branch, began, 0).into_iter().map(|it| it.name);
+    let is_of_others = |name: &str| {
+        let mut meanwhile = state.account().changes_at(began + 1).take_while(|it| it.0 < ended);
+        meanwhile
+            .any(|(_, it)| it.before.iter().any(|it| &*it.0 == name) && is_source(name, it.holder))
+            || (visit.left > 0 && state.account().was_changed(name, visit.left, u64::MAX))
+            || (!region.open && is_overwritten(ctx, visit.element, name))
+    };
+    let mut changed = rests::changed(state, branch, began, 0);
+    // What it has mapped out may since have been set back.
+    if visit.left > 0 {
+        changed.extend(rests::changed(state, branch, visit.left.max(waived), 0));
+    }
+    let changed = changed.into_iter().map(|it| it.name);
     changed.filter(|name| is_of_others(name) && feeds_guard(ctx, visit.element, name)).collect()
+}
+
+/// True if a sub-process maps something else to a variable than a guarded value that was made of it.
+pub(super) fn is_overwritten(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+    let source = ctx.element(element);
+    let is_copy = |mapping: &Mapping| {
+        let locals = made_of(ctx.model, element, name);
+        let mut copies = locals.iter().flat_map(|it| ctx.model.made_of(it));
+        ctx.model.read_by_mappings(std::slice::from_ref(mapping)).count() == 1
+            && copies.any(|it| ctx.model.copies(mapping, &it) && is_guarded_in(ctx, element, &it))
+    };
+    matches!(source.kind, ElementKind::SubProcess { .. })
+        && source.extras().outputs.iter().any(|it| it.target == [name] && !is_copy(it))
 }
 
 /// Refuses what a person has just written to a local copy of guarded data, if the copy and its source would
@@ -116,15 +199,20 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
         let (element, source) = (visit.element, ctx.element(visit.element));
         let is_copy = |name: &str| model::locals(source).any(|it| it == name);
         let copies = change.before.iter().filter(|it| it.1.is_some() && is_copy(&it.0));
-        let why = |name: &str| match source.kind {
+        let why = |name: &str| {
+            match source.kind {
             ElementKind::UserTask(_) => (rests::guards(ctx, element, name)
                 && !comes_back(ctx, element, name))
             .then_some(
                 "it is a copy that stays with this task, so the process would keep the old value",
             ),
-            _ => is_guarded_outside(ctx, branch, element, name).then_some(
+            _ if is_guarded_outside(ctx, branch, element, name) => Some(
                 "it is a copy of guarded data, and would go out here; change that data instead",
             ),
+            _ => stays_inside(ctx, branch, element, name).then_some(
+                "it is a copy that stays in this sub-process, so the process would keep the old value; map it out",
+            ),
+        }
         };
         let fields: Vec<_> =
             copies.filter_map(|it| Some((it.0.to_string(), why(&it.0)?))).collect();
@@ -136,7 +224,7 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
 }
 
 /// True if an element hands on what it has in a local variable.
-fn comes_back(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+pub(super) fn comes_back(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
     let extras = ctx.element(element).extras();
     let collected = match &extras.repeat {
         Some(Repeat::MultiInstance(rules)) => rules.output_element.as_ref(),
@@ -146,14 +234,28 @@ fn comes_back(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
     ctx.model.read_by_mappings(&extras.outputs).chain(collected).any(|it| &**it == name)
 }
 
-/// True for a local variable of a sub-process that can go out there unapproved: it is made of what is guarded
-/// outside, and nobody inside guards it.
-fn is_guarded_outside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
-    let approved = calls::approved_in_family(ctx, branch);
+/// True for a guarded copy in a sub-process whose source would be used in its place: it is not handed on, and either
+/// nothing goes out in there, or the source has the same name.
+fn stays_inside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
     let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| it == name);
-    let is_guarded = |it: &str| approved.contains(it) || choices::is_guarded(ctx, it);
+    let is_unused = || {
+        !elsewhere::may_wait(ctx, element)
+            && ctx.state().variables_seen(branch).keys().any(|it| is_source(it))
+    };
+    is_guarded_in(ctx, element, name)
+        && !comes_back(ctx, element, name)
+        && (is_source(name) || is_unused())
+}
+
+/// True for a local variable of a sub-process that can go out there unapproved: it is made of what was approved
+/// outside, or of what is guarded while nobody inside guards the copy.
+fn is_guarded_outside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
+    let approved = calls::approved_outside(ctx, branch, element);
+    let is_unguarded = !is_guarded_in(ctx, element, name);
+    let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| it == name);
+    let is_guarded =
+        |it: &str| approved.contains(it) || (is_unguarded && choices::is_guarded(ctx, it));
     elsewhere::may_wait(ctx, element)
-        && !is_guarded_in(ctx, element, name)
         && ctx.state().variables_seen(branch).keys().any(|it| is_source(it) && is_guarded(it))
 }
 

@@ -15,10 +15,12 @@ mod trail;
 pub(crate) mod own_lines;
 pub(crate) mod rests;
 mod times;
+pub(crate) mod skipped;
 pub(crate) mod interrupted;
 pub(crate) mod choices;
 mod derived;
 pub(crate) mod locals;
+mod copies;
 pub(crate) mod calls;
 mod handed_in;
 pub(crate) mod called;
@@ -143,10 +145,18 @@ impl Entry {
                     "{names} has changed since {node} was decided, and an event has ended that flow: set it back"
                 )
             }
-            DebtKind::Value => format!("{names} has changed since {node} was decided"),
+            DebtKind::Value if copies::are_of(ctx, self) => {
+                format!("the copy {names} in {node} has changed, and its source has not")
+            }
+            DebtKind::Value if way::is_decision(ctx.element(self.element)) => {
+                format!("{names} has changed since {node} was decided")
+            }
+            DebtKind::Value => format!("{names} has changed since {node} was passed"),
             DebtKind::Branch => format!("a branch of {node} was not finished"),
             DebtKind::Decision if waivers::is_of_detour(ctx, self) => {
-                format!("an administrator sent the request to {node}, and a return has undone that")
+                format!(
+                    "an administrator sent the request to {node}, and going back has undone that"
+                )
             }
             DebtKind::Decision => format!("{node} lacks the approval{of}"),
             DebtKind::Step => format!("the temporary step{of} at {node} was not taken"),

@@ -16,8 +16,9 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::{Decimal, Value};
 
 use self::history::History;
+use super::derived::began_at;
 use super::way::is_over;
-use super::{Entry, Point, called, calls, choices, derived, rests, way};
+use super::{Entry, Point, called, calls, choices, rests, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -164,7 +165,7 @@ pub(crate) fn values_for(ctx: &Ctx<'_>, debt: &Entry, to: Spot) -> Variables {
     let Some(Retry::Restore(names)) = &debt.retry else { return Variables::new() };
     let mut recount = Recount::new(ctx, from_callers(ctx));
     recount.run(Some(to));
-    let mut values = recount.count.over(&recount.history.values_at(entered_at(ctx.state(), to)));
+    let mut values = recount.count.over(&recount.history.values_at(began_at(ctx.state(), to)));
     values.retain(|name, _| names.contains(name));
     values
 }
@@ -197,7 +198,7 @@ impl<'c, 'a> Recount<'c, 'a> {
         let writes = state.account().changes_at(0).filter(|it| it.1.holder == history::PROCESS);
         for &spot in &self.standing {
             let visit = spot.visit(state);
-            moments.push((entered_at(state, spot), 0, Moment::Enters(spot)));
+            moments.push((began_at(state, spot), 0, Moment::Enters(spot)));
             moments.push((visit.gave, 1, Moment::Computes(spot)));
             moments.push((visit.gave.max(visit.left), 2, Moment::Chooses(spot)));
         }
@@ -356,9 +357,13 @@ struct Write<'w> {
 
 /// True for a result of an undone step. What is guarded has been approved with the value that it has.
 fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> bool {
+    let vote = write.change.writer.as_ref().map(|it| it.vote);
+    let decided = ctx.state().decisions().iter().find(|it| Some(it.revision) == vote);
     let has_made_it = |at: &ElementIndex| {
         let is_its_way = match ctx.element(*at).kind {
-            ElementKind::UserTask(_) => write.change.is_by_person(),
+            ElementKind::UserTask(_) => {
+                write.change.is_by_person() && decided.is_none_or(|it| it.element == *at)
+            }
             ElementKind::CallActivity(_) => {
                 write.change.writer.is_some() && !write.change.is_by_person()
             }
@@ -377,15 +382,4 @@ fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> 
 fn is_offered(ctx: &Ctx<'_>, name: &str) -> bool {
     let offers = |at| rules_of(ctx, at).fields.named.get(name).is_some_and(|it| it.may_write());
     ctx.model.field(name).is_some() || choices::all(ctx).any(offers)
-}
-
-/// The revision at which the work of a visit began. A move back sets variables before that.
-fn entered_at(state: &Instance, spot: Spot) -> u64 {
-    let (visit, at) = (spot.visit(state), derived::entered_at(state, spot));
-    if state.account().came_back_at(visit) != Some(at) {
-        return at;
-    }
-    let opened = state.account().opening(visit.element).map(|it| it.at).filter(|it| *it > at);
-    let inside = state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1.gave);
-    inside.chain(opened).fold(visit.gave, u64::min)
 }

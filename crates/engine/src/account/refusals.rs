@@ -10,12 +10,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, FlowIndex, OnReject, Trigger};
+use bpmn::{ElementIndex, ElementKind, FlowIndex, OnReject, Throw, Trigger};
 use expr::Value;
 
 use super::trail::{Trail, has_fallen_through};
 use super::{
-    Entry, Point, called, can_approve, can_reach, concerns_handler, interrupted, tokens, way,
+    Entry, Point, called, calls, can_approve, can_reach, concerns_handler, interrupted, tokens, way,
 };
 use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
@@ -220,6 +220,26 @@ pub(super) fn was_set_off(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> bool {
     let state = ctx.state();
     let mut visits = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
     visits.any(|it| it.gave > since && catches_thrown(ctx, it.element))
+}
+
+/// True if what the process has thrown since a revision has started some work. For a payment that has to be certain: an
+/// event may have been thrown before, and a signal may come from outside, or lead on to the ordinary way.
+pub(super) fn has_set_off(
+    ctx: &Ctx<'_>,
+    since: u64,
+    (branch, work): (LocalId, ElementIndex),
+) -> bool {
+    let (definition, visits) = (ctx.model.definition(), ctx.state().visits_that_stand());
+    let is_ordinary = || {
+        let is_catch = |at: Point| catches_thrown(ctx, at.element());
+        way::reach_until(definition, definition.start.map(Point::In), is_catch)
+            .contains(&Point::In(work))
+    };
+    let later = visits.iter().filter(|it| it.1.gave >= since);
+    let mut thrown = later.flat_map(|it| interrupted::throws_of(ctx.element(it.1.element)));
+    was_set_off(ctx, branch, since)
+        && (!calls::leads_to_payment(ctx, work)
+            || thrown.any(|it| !matches!(it, Throw::Signal { .. }) || !is_ordinary()))
 }
 
 /// True for an event that catches what a process throws.

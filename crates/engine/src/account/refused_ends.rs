@@ -109,7 +109,7 @@ impl Refused<'_> {
                 || !elsewhere::reminded(ctx, branch).is_empty());
         let first = path[0].element;
         !is_free
-            && !refusals::was_set_off(ctx, branch, chose_at)
+            && !refusals::has_set_off(ctx, chose_at, (branch, element))
             && !state.is_of_another_run(self.spot.branch, branch)
             && match ctx.element(first).parent {
                 _ if !self.is_main => is_payment,

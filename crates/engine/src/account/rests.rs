@@ -4,16 +4,19 @@
 //! outdated by what the initiator changes in a new submit. A skip, a choice of people and a choice of
 //! lines are outdated by the same changes, but only if they would come out differently.
 
+mod comparison;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex, ElementKind, FieldAccess, ServiceTask};
 use expr::Value;
 
+pub(crate) use self::comparison::{Changed, changed};
 use super::words::{EVERY, is_approval};
 use super::{
-    Entry, LateChange, Point, called, calls, can_approve, choices, derived, interrupted, locals,
-    times, waivers, way,
+    Entry, LateChange, Point, called, calls, can_approve, choices, copies, derived, interrupted,
+    locals, skipped, times, waivers, way,
 };
 use crate::approval::earlier_steps;
 use crate::back::{Spot, rules_of};
@@ -24,93 +27,10 @@ use crate::data::evaluate;
 use crate::element::{self, io_mapping};
 use crate::event::{Automatic, DebtKind};
 
-use crate::instance::{
-    ActivityState, DECISION, Holder, Instance, Measure, Opening, Place, Transition, Visit, kept,
-};
+use crate::instance::{ActivityState, Instance, Measure, Opening, Place, Transition, Visit};
 use crate::key::LocalId;
 use crate::model::Model;
 use crate::people;
-
-/// A variable that has another value now than at an earlier revision.
-#[derive(Debug)]
-pub(crate) struct Changed {
-    pub(crate) name: Arc<str>,
-    then: Option<Value>,
-    /// Who last changed it with a vote.
-    by: Option<Arc<str>>,
-    pub(super) is_by_submit: bool,
-    /// When the call ended that has last handed it back.
-    by_call: Option<u64>,
-    /// True if the initiator has changed it in a new submit, or after a line back.
-    pub(crate) is_by_initiator: bool,
-}
-
-impl Changed {
-    /// True if this was its value before.
-    pub(crate) fn was(&self, value: &Value) -> bool {
-        self.then == Some(kept(value))
-    }
-
-    /// True if the initiator has changed it in a new submit, here or in a called instance.
-    pub(super) fn is_submitted(&self, ctx: &Ctx<'_>) -> bool {
-        self.is_by_submit
-            || self.by_call.is_some_and(|at| called::was_submitted_in(ctx, at, &self.name))
-    }
-
-    /// The variable as it was, if it was set.
-    pub(super) fn into_old(self) -> Option<(Arc<str>, Value)> {
-        Some((self.name, self.then?))
-    }
-
-    /// Its value before, as the account keeps it.
-    pub(crate) fn old(&self) -> Option<&Value> {
-        self.then.as_ref()
-    }
-
-    pub(crate) fn was_set(&self) -> bool {
-        self.then.is_some()
-    }
-}
-
-/// The variables that a branch sees with other values than at a revision. What the vote `own`
-/// wrote is not a change.
-pub(crate) fn changed(state: &Instance, branch: LocalId, since: u64, own: u64) -> Vec<Changed> {
-    let mut found: Vec<Changed> = Vec::new();
-    for change in state.account().changes_since(since) {
-        let writer = change.writer.as_ref();
-        if writer.is_some_and(|it| it.vote == own) {
-            continue;
-        }
-        for (name, then) in &change.before {
-            let holder =
-                state.holder_of(branch, name).unwrap_or(Holder::Region(Instance::ROOT_REGION));
-            if holder != change.holder || &**name == DECISION {
-                continue;
-            }
-            let at = found.iter().position(|it| it.name == *name).unwrap_or(found.len());
-            if at == found.len() {
-                let (name, then) = (name.clone(), then.clone());
-                found.push(Changed {
-                    name,
-                    then,
-                    by: None,
-                    is_by_submit: false,
-                    by_call: None,
-                    is_by_initiator: false,
-                });
-            }
-            let it = &mut found[at];
-            it.by = writer.map(|it| it.person.clone()).filter(|it| !it.is_empty());
-            it.by_call = writer.filter(|it| it.person.is_empty()).map(|it| it.vote);
-            it.is_by_submit |= writer.is_some_and(|it| it.is_submit);
-            it.is_by_initiator |= writer.is_some_and(|it| it.is_submit || it.is_again);
-        }
-    }
-    // A form sends null for a field that was left empty.
-    let value = |it: Option<Value>| it.unwrap_or(Value::Null);
-    found.retain(|it| value(it.then.clone()) != value(state.variable(branch, &it.name).map(kept)));
-    found
-}
 
 /// True if a node guards a variable.
 pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
@@ -130,7 +50,8 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     // What the initiator enters in a task before the node, such as a draft, is her request too.
     let is_of_initiator = || {
         let until = ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at);
-        is_entered_for_initiator(ctx, name, until)
+        let mut names = locals::mapped_out_to(ctx.model, name).into_iter();
+        names.any(|it| is_entered_for_initiator(ctx, it, until))
     };
     let guarded = &rules_of(ctx, node).guarded;
     guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_initiator())))
@@ -360,7 +281,8 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     let shown_at = if ctx.element(node).extras().inputs.is_empty() { u64::MAX } else { opening.at };
     let changed = votes
         .chain(is_silent.then_some(done.revision))
-        .flat_map(|vote| changed(state, branch, vote.min(shown_at).max(waived), vote));
+        .flat_map(|vote| changed(state, branch, vote.min(shown_at).max(waived), vote))
+        .filter(|it| !copies::has_come_out(ctx, branch, visit, &it.name));
     changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).chain(chosen).collect()
 }
 
@@ -499,6 +421,7 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
             names.extend(of_people(ctx, spot.branch, visit.element));
         }
         names.extend(times::outdated_by(ctx, spot.branch, visit));
+        names.extend(skipped::outdated_by(ctx, spot.branch, visit));
         names.extend(interrupted::left_behind::changed_since(ctx, spot));
         // Beside the flow, people are asked again only for what is guarded.
         let counts = |name: &str| {

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use bpmn::ElementIndex;
 
+pub(crate) use self::steps::has_used_results;
 use self::values::is_behind;
 pub(crate) use self::values::{
     check_writes, covers, is_outdated, outdated, outdated_at, resting_on,
@@ -15,6 +16,7 @@ use super::way::is_decision;
 use super::{
     Entry, Point, calls, can_approve, choices, refusals, rests, still_to_come, tokens, way,
 };
+use crate::command::InstanceAction;
 use crate::ctx::Ctx;
 use crate::event::{
     BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
@@ -35,10 +37,14 @@ pub(crate) fn waive(ctx: &mut Ctx<'_>, by: &str, missing: &[Entry]) {
 }
 
 /// The debt for a guard to which an administrator has moved the flow against the lines, if a return has undone that
-/// and the lines have left it out again.
+/// and the lines have left it out again. If the engine has gone back by itself, any task counts.
 pub(super) fn dropped_detour(ctx: &Ctx<'_>) -> Option<Entry> {
     let state = ctx.state();
-    let detour = state.detour().filter(|it| !back::rules_of(ctx, it.to).guarded.is_empty())?;
+    let counts = |node| {
+        !back::rules_of(ctx, node).guarded.is_empty()
+            || (state.account().went_back_by_itself() && is_decision(ctx.element(node)))
+    };
+    let detour = state.detour().filter(|it| counts(it.to))?;
     let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
     let is_dropped = !covers(ctx, DebtKind::Decision, detour.at)
         && state.visits_that_stand().iter().all(|it| it.1.element != detour.to)
@@ -55,6 +61,12 @@ pub(crate) fn is_of_detour(ctx: &Ctx<'_>, debt: &Entry) -> bool {
 fn named(ctx: &mut Ctx<'_>, it: &Entry) -> Waived {
     ctx.warn(WAIVED, Some(it.element), format!("this is waived, although {}", it.told(ctx)));
     Waived { kind: it.kind, element: it.element, id: it.id }
+}
+
+/// False for what anybody may do, such as a retract. That can change variables too.
+pub(crate) fn may_waive(action: &InstanceAction) -> bool {
+    use InstanceAction::{Correct, Mend, Migrate, Reopen, Reroute};
+    matches!(action, Reopen(_) | Reroute(_) | Correct(_) | Mend(..) | Migrate(_))
 }
 
 /// If the command was the move of an administrator, waives what it passes over. The token that
@@ -168,19 +180,20 @@ impl Ahead {
             _ => None,
         });
         let is_moved = |token: LocalId| alone.is_some_and(|it| back::is_under(state, token, it));
-        let ahead_of = |has: &dyn Fn(LocalId, Point) -> bool| {
-            let places = after.iter().filter(|(token, at)| has(*token, *at)).map(|it| it.1);
+        let ahead_of = |has: &dyn Fn(LocalId) -> bool| {
+            let places = after.iter().filter(|it| has(it.0)).map(|it| it.1);
             still_to_come(definition, &Vec::from_iter(places))
         };
-        let others = ahead_of(&|token, at| !is_moved(token) && ctx.model.is_main(at.element()));
+        let mut others = after.to_vec();
+        others.retain(|(token, at)| !is_moved(*token) && ctx.model.is_main(at.element()));
         let is_split = alone.is_some() && !others.is_empty();
         let apart = if is_split { BTreeSet::new() } else { split_off(ctx, after) };
         let awaited = match is_split {
-            true => &others & &ahead_of(&|it, _| is_moved(it)),
-            false => ahead_of(&|it, _| !apart.contains(&it)),
+            true => &back::ahead_of(ctx, &others) & &ahead_of(&is_moved),
+            false => ahead_of(&|it| !apart.contains(&it)),
         };
         let before = still_to_come(definition, &places_before(ctx, before, went, &apart));
-        Self { before, after: ahead_of(&|_, _| true), awaited, is_split }
+        Self { before, after: ahead_of(&|_| true), awaited, is_split }
     }
 
     fn passes_over(&self, node: ElementIndex) -> bool {

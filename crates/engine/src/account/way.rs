@@ -6,12 +6,13 @@ use bpmn::{
     Definition, ElementIndex, ElementKind, FlowIndex, ServiceTask, SubProcessKind, Throw, Trigger,
 };
 
-use crate::back::Spot;
+use crate::back::{self, Spot};
 use crate::flow::reach;
 use crate::instance::{Instance, Place, Visit};
 use crate::key::LocalId;
 
-/// The visits on the way to a branch, or all that stand. Of the decisions or calls of one node only the
+/// The visits on the way to a branch and to those that have joined it, or all that stand.
+/// Of the decisions or calls of one node only the
 /// newest counts, but each run of a repeated activity has its own.
 pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<LocalId>) -> Vec<Spot> {
     let mut left_out = BTreeSet::new();
@@ -19,7 +20,7 @@ pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<Loca
         Some(branch) => {
             let way: Vec<LocalId> = state.branches_around(branch).collect();
             left_out.extend(way.iter().map(|it| state.branch(*it).region));
-            way
+            way.into_iter().flat_map(|it| back::with_joined(state, it)).collect()
         }
         None => {
             let aside = state.kept().keys().copied().filter(|region| state.is_aside(*region));

@@ -124,6 +124,11 @@ const STARTS_OF_NO: [&str; 16] = [
 const NEGATIONS: [&str; 13] =
     ["not", "no", "dis", "un", "don't", "dont", "can't", "cannot", "不", "未", "没", "沒", "无法"];
 
+/// True for the words for yes with which somebody hands in a request.
+pub(super) fn is_submit(word: &str) -> bool {
+    ["submit", "提交"].contains(&plain(word).as_str())
+}
+
 /// A word in lower case, with plain characters for the wide ones of a Chinese keyboard.
 fn plain(word: &str) -> String {
     let narrow = |it: char| match it {

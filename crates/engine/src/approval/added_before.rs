@@ -33,7 +33,8 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
         let is_done = (it.is_waived && keeps_people) || it.approved_at.is_some_and(is_settled);
         !is_done && (moved.is_some() || is_done_again(ctx, node) || is_same_round())
     };
-    state.added_at((branch, node)).filter(stays).map(|it| it.1.clone()).collect()
+    let own = state.added_at((branch, node)).filter(stays).map(|it| it.1.clone());
+    own.chain(super::earlier_call::added_at(ctx, node)).collect()
 }
 
 /// True if the engine has undone a node by itself, or a repeated activity around it, and has not passed that since.

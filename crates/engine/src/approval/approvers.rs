@@ -198,6 +198,11 @@ pub(crate) fn remove_approver(
                     "was added by somebody else, who can remove it, or an administrator",
                 );
             }
+            Some(_) if super::lost_refusals::objectors(ctx, id).contains(user) => {
+                return refuse(
+                    "has rejected the earlier values; only an administrator removes them",
+                );
+            }
             Some(_) => {}
         }
     }

@@ -5,6 +5,8 @@ mod acknowledge;
 mod reopened_task;
 mod approvers;
 mod added_before;
+pub(crate) mod earlier_call;
+pub(crate) mod lost_refusals;
 mod copies;
 mod decide;
 pub(crate) mod verdict;

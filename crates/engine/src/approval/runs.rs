@@ -1,9 +1,11 @@
 //! Adds one more run to an open parallel multi-instance activity. This is like a fork that gets
 //! another branch before its join.
 
+use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
 use super::permissions::check_holder;
+use crate::account::choices;
 use crate::command::Operator;
 use crate::ctx::Ctx;
 use crate::element::repetition;
@@ -45,6 +47,12 @@ pub(crate) fn add_run(
         (None, Some(_)) => return refuse("it runs over no collection; send no item".to_owned()),
         _ => {}
     }
+    if let Some(guard) = item.and_then(|_| guard_of_items(ctx, open.element)) {
+        let guard = &ctx.element(guard).id;
+        return refuse(format!(
+            "{guard} guards its collection and has not seen this item; change the collection instead"
+        ));
+    }
     let is_paused = found.paused.is_some();
     let bytes = item.map_or(0, Value::size_bytes);
     check_bytes("the item", bytes, ctx.limits.variable_bytes_max)?;
@@ -64,4 +72,20 @@ pub(crate) fn add_run(
         repetition::make_runs(ctx, activity);
     }
     Ok(())
+}
+
+/// A node that has decided on the collection of an activity. One more run of a task that pays nothing only asks one
+/// more person.
+fn guard_of_items(ctx: &Ctx<'_>, activity: ElementIndex) -> Option<ElementIndex> {
+    let source = ctx.element(activity);
+    if matches!(source.kind, ElementKind::UserTask(_)) && source.extras().pays != Some(true) {
+        return None;
+    }
+    let names = ctx.model.read_by_runs(activity);
+    let visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+    let decided = visits.filter(|it| it.done.is_some() || !it.called.is_empty());
+    decided.map(|it| it.element).find(|node| {
+        ctx.model.around(*node).all(|it| it != activity)
+            && names.iter().any(|name| choices::concerns(ctx, *node, name, false))
+    })
 }

@@ -10,21 +10,22 @@
 //! taken, it comes again when the visit of its node is undone, and when a line leads back to its
 //! node with values that outdate its approval.
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Mapping};
 
 use super::decide;
 use super::permissions::{check_holder, check_person, refused};
 use crate::REJECT;
 use crate::account::rules;
-use crate::account::{self, Point, rests};
+use crate::account::{self, Point, refusals, rests};
 use crate::command::{InsertStep, Operator};
 use crate::ctx::{Ctx, Move};
-use crate::element::{repetition, user_task};
+use crate::data::evaluate::DECISIONS;
+use crate::element::{io_mapping, repetition, user_task};
 use crate::event::{
     IncidentCode, InsertedStep, ItemUnit, NewItem, StepInserted, StepRemoved, StepTaken, TaskData,
     TaskOpened, TaskOrigin, VotePart,
 };
-use crate::flow::join::is_below;
+use crate::instance::DECISION;
 use crate::instance::{ActivityState, Instance, Stage, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::operation::is_admin;
@@ -95,22 +96,13 @@ fn future_node(ctx: &Ctx<'_>, node: &str) -> Result<ElementIndex, Rejection> {
 /// False for a node that the flow has left behind, even if a line could lead back to it.
 fn is_still_to_come(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let definition = ctx.model.definition();
-    let (state, mut tokens) = (ctx.state(), account::tokens(ctx.state()));
-    // A fork does not open the branches again that have stayed.
-    let has_passed =
-        |region: &LocalId| state.visits_in(vec![*region]).iter().any(|(_, it)| it.element == node);
-    if let Some(stayed) =
-        state.kept().keys().copied().find(|it| state.is_aside(*it) && has_passed(it))
-    {
-        tokens.retain(|(branch, _)| is_below(state, *branch, stayed));
+    let mut tokens = account::tokens(ctx.state());
+    for (branch, at) in &mut tokens {
+        *at = jumps_over(ctx, *branch, *at, node).unwrap_or(*at);
     }
-    let tokens =
-        tokens.into_iter().map(|(branch, at)| jumps_over(ctx, branch, at, node).unwrap_or(at));
-    let tokens: Vec<Point> = tokens.collect();
     // Events can lead to other nodes at any time.
     let of_flow = account::can_reach(definition, definition.start.map(Point::In), None);
-    !of_flow.contains(&Point::In(node))
-        || account::still_to_come(definition, &tokens).contains(&node)
+    !of_flow.contains(&Point::In(node)) || crate::back::ahead_of(ctx, &tokens).contains(&node)
 }
 
 /// Where a token goes straight back to, if that leaves out a node.
@@ -235,14 +227,14 @@ fn outdated_steps(
         })
     };
     let steps = earlier_steps(state, branch, visit).into_iter();
-    steps
-        .filter(|(it, vote)| it.before == before && is_outdated(*vote))
-        .map(|it| it.0.clone())
-        .collect()
+    let outdated = steps.filter(|(it, vote)| it.before == before && is_outdated(*vote));
+    let mut outdated = Vec::from_iter(outdated.map(|it| it.0.clone()));
+    outdated.dedup();
+    outdated
 }
 
 /// The steps that a visit relies on, because they were taken at an earlier visit of its node and not since. Each
-/// comes with the first vote of its visit: a later one may have brought values that the step has not seen.
+/// comes once for each vote of its visit, because any of them may be its own.
 pub(crate) fn earlier_steps<'s>(
     state: &'s Instance,
     branch: LocalId,
@@ -262,10 +254,9 @@ pub(crate) fn earlier_steps<'s>(
     visits.sort_by_key(|it| std::cmp::Reverse(it.number));
     let (mut known, mut found) = (Vec::from_iter(state.inserted().values()), Vec::new());
     for visit in visits {
-        let vote = visit.decided.iter().map(|it| it.revision).min();
         for (_, step) in &visit.steps {
             if visit.number < present.number && !known.contains(&step) {
-                found.extend(vote.map(|vote| (step, vote)));
+                found.extend(visit.decided.iter().map(|vote| (step, vote.revision)));
             }
             known.push(step);
         }
@@ -323,6 +314,22 @@ pub(crate) fn step_of(state: &Instance, task: LocalId) -> Option<LocalId> {
     }
 }
 
+/// Sets what the output mappings of a node make of its decision, so that its lines read the refusal of a step as they
+/// would its own. False if that fails.
+fn maps_decision(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+    let reads_it = |it: &&Mapping| {
+        let mut read = ctx.model.read_by_mappings(std::slice::from_ref(*it));
+        read.any(|name| [DECISION, DECISIONS].contains(&&**name))
+    };
+    let mappings =
+        Vec::from_iter(ctx.element(element).extras().outputs.iter().filter(reads_it).cloned());
+    let Ok(variables) = io_mapping::evaluated(ctx, branch, &mappings) else { return false };
+    if !variables.is_empty() {
+        ctx.set_variables_around(branch, &variables);
+    }
+    true
+}
+
 /// A temporary step was decided. Its branch goes on where it came from, unless the step was
 /// rejected.
 pub(super) fn taken(
@@ -342,6 +349,9 @@ pub(super) fn taken(
     }
     if is_refused && decide::refuse(ctx, branch, element, REJECT, by, opinion) {
         return;
+    }
+    if is_refused && !maps_decision(ctx, branch, element) {
+        return refusals::end_rejected(ctx, element, by, opinion);
     }
     ctx.push(if before && !is_refused {
         Move::Prepare { branch, element }

@@ -15,15 +15,16 @@ use crate::account::{self, Entry, Point, refusals, rests};
 use crate::approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
+use crate::data::evaluate::DECISIONS;
 use crate::data::node_form;
 use crate::element::repetition;
 use crate::event::{
-    BackEvent, BackKind, BranchReadmitted, DebtKind, Done, Event, NodeEntered, Readmission,
-    StraightBackPlanned, WentBack,
+    BackEvent, BackKind, BranchReadmitted, CallEvent, DebtKind, Done, Event, NodeEntered,
+    Readmission, StraightBackPlanned, WentBack,
 };
 use crate::flow::{join, merge, route};
 use crate::instance::{ActivityState, Instance, Place};
-use crate::key::LocalId;
+use crate::key::{Key, LocalId};
 use crate::rejection::Rejection;
 
 /// Code of the warning that somebody is asked again.
@@ -194,7 +195,22 @@ fn would_repeat_work(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
             || leave::visits_from(state, to.branch, to.index).iter().any(has_made_it)
     };
     ctx.events().iter().any(is_same_move)
+        || has_come_round(ctx, to)
         || (!can_go_straight_on(ctx, entry, to) && !may_repeat(ctx, entry, to) && repeats())
+}
+
+/// True if the flow has gone back to a visit by itself, and has come here again through calls in which nobody has
+/// decided anything. Another round would end in the same way.
+fn has_come_round(ctx: &Ctx<'_>, to: Spot) -> bool {
+    let (state, account) = (ctx.state(), ctx.state().account());
+    let Some(since) = account.came_back_at(to.visit(state)) else { return false };
+    let is_idle =
+        |child: &Key| ctx.library.instance(*child).is_some_and(|it| it.last_transition().is_none());
+    let visits = leave::visits_from(state, to.branch, to.index);
+    account.went_back_by_itself()
+        && ctx.events().iter().any(|it| matches!(it, Event::Call(CallEvent::Completed(_))))
+        && state.last_transition().is_none_or(|it| it.revision < since)
+        && visits.iter().flat_map(|it| &it.visit(state).called).all(is_idle)
 }
 
 /// True if the flow can come back to where it is now, once a visit is decided again.
@@ -202,14 +218,15 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     let (branch, source) =
         (ctx.state().branch(to.branch), ctx.element(to.visit(ctx.state()).element));
     let is_open = |it: &crate::Visit| it.done.is_none() && it.left == 0;
-    // The lines that have led to that work would not see what the node makes of the new value.
+    // The lines that have led to that work would not see the new value, or what the node makes of it.
     let outputs = source
         .extras()
         .outputs
         .chunks(1)
         .filter(|it| !entry.names.contains(&it[0].target.join(".")));
     let mut read = outputs.flat_map(|it| ctx.model.read_by_mappings(it));
-    let maps_the_change = read.any(|it| entry.names.iter().any(|name| **name == **it));
+    let turns = read.any(|it| entry.names.iter().any(|name| **name == **it))
+        || account::choices::has_outdated_lines(ctx, to.branch, to.visit(ctx.state()));
     matches!(source.kind, ElementKind::UserTask(_))
         && source.extras().repeat.is_none()
         && !matches!(branch.at, Place::Arrived(..) | Place::Merged(_) | Place::Away)
@@ -219,7 +236,7 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
         && !undo::undoes(ctx, to)
         && !account::interrupted::left_behind::was_left_by_event(ctx, to)
         && !take_back_results::skips_itself(ctx, to.branch, to.visit(ctx.state()).element)
-        && !(maps_the_change && gone_out(ctx, to).is_some())
+        && !(turns && gone_out(ctx, to).is_some())
 }
 
 /// Asks the node of a debt again. False if the flow can't go back there.
@@ -312,12 +329,22 @@ pub(crate) fn target(state: &Instance, mut spot: Spot) -> Option<Spot> {
     }
 }
 
+/// True if a new request would skip a node, and lines may then ask somebody else in its place.
+fn is_skipped_now(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
+    let visit = to.visit(ctx.state());
+    entry.kind == DebtKind::Value
+        && !visit.decided.is_empty()
+        && !ctx.model.choosing_by(DECISIONS).is_empty()
+        && account::skipped::holds_for_new_request(ctx, to.branch, visit)
+}
+
 fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
     let (state, branch) = (ctx.state(), to.branch);
     let (element, path) = (to.visit(state).element, &state.branch(branch).path);
     let source = ctx.element(element);
-    let is_task =
-        matches!(source.kind, ElementKind::UserTask(_)) && source.extras().repeat.is_none();
+    let is_task = matches!(source.kind, ElementKind::UserTask(_))
+        && source.extras().repeat.is_none()
+        && !is_skipped_now(ctx, entry, to);
     let open = match state.branch(branch).at {
         Place::Activity(id) => state.task(id),
         _ => None,
@@ -339,12 +366,13 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         _ => None,
     };
     let visits = event_branches::with(state, leave::visits_from(state, branch, to.index));
+    let is_outdated = entry.kind == DebtKind::Value;
+    let causes = if is_outdated && entry.retry.is_none() { &entry.names[..] } else { &[] };
     let results = match plan {
         Some(_) => take_back_results::own_counts(ctx, to.visit(state)),
-        None => take_back_results::of(ctx, visits.iter().map(|it| it.visit(state))),
+        None => take_back_results::of(ctx, visits.iter().map(|it| it.visit(state)), causes),
     };
     let (told, recounted) = (entry.told(ctx), account::recount::values_for(ctx, entry, to));
-    let is_outdated = entry.kind == DebtKind::Value;
     let reason =
         if is_outdated { format!("{OUTDATED}{}", entry.names.join(", ")) } else { told.clone() };
     let went = WentBack {

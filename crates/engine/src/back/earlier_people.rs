@@ -2,32 +2,44 @@
 
 use std::sync::Arc;
 
-use bpmn::{Approval, ReturnParticipant};
+use bpmn::{Approval, Mode, ReturnParticipant};
 
 use super::target::{Spot, dones};
 use crate::approval;
 use crate::ctx::Ctx;
-use crate::instance::Task;
-use crate::people;
+use crate::instance::{Task, Visit};
+use crate::{ClosedHow, ItemState, people};
 
 /// The same when the engine asks again by itself. A new value is for those whom the rules mean, so these search
-/// again if somebody else has decided.
+/// again if somebody else has decided, or one of them was taken out.
 pub(super) fn for_new_value(ctx: &Ctx<'_>, spot: Spot, rules: &Approval) -> Option<Arc<Task>> {
     let (vote, visit) = (of(ctx, spot, rules)?, spot.visit(ctx.state()));
-    let stays = visit.done.is_none()
-        || !people::mean_others_than(ctx, (spot.branch, visit.element), rules, &vote);
+    let Some(done) = &visit.done else { return Some(vote) };
+    let mut named =
+        done.vote.iter().flat_map(|it| it.items.values()).filter(|it| it.added.is_none());
+    let stays = named.all(|it| it.state != ItemState::Closed(ClosedHow::Removed))
+        && !people::mean_others_than(ctx, (spot.branch, visit.element), rules, &vote);
     stays.then_some(vote)
 }
 
 /// The people of a task that the flow returned to, by its own rules: everybody of its last round,
 /// or those who did not approve. None means that the rules of the node search again: if everybody
-/// competes for the task again, if nobody was asked before, or if a temporary step rejected the node.
+/// competes for the task again, if nobody was asked before, if a temporary step rejected the node, or if a new version
+/// needs further people.
 /// People who may no longer act are left out when the task opens.
 pub(super) fn of(ctx: &Ctx<'_>, spot: Spot, rules: &Approval) -> Option<Arc<Task>> {
     if rules.back.participant == ReturnParticipant::Compete {
         return None;
     }
     let visit = spot.visit(ctx.state());
+    let task = last_round(ctx, visit, rules)?;
+    let needs_more = rules.mode != Mode::Any
+        && ctx.state().was_migrated()
+        && people::mean_more_than(ctx, (spot.branch, visit.element), rules, &task);
+    (!needs_more).then_some(task)
+}
+
+fn last_round(ctx: &Ctx<'_>, visit: &Visit, rules: &Approval) -> Option<Arc<Task>> {
     let Some(done) = visit.done.as_deref() else {
         let mut handlers: Vec<String> = Vec::new();
         for name in dones(ctx.state(), visit).iter().flat_map(|done| &done.handlers) {

@@ -10,7 +10,7 @@ use bpmn::{Approval, ElementIndex, ElementKind};
 
 use super::return_task::{open_for_initiator, rules_of};
 use super::target::Spot;
-use super::{later_work, leave, reopen_around, set_aside, take_back_results, undo};
+use super::{later_work, leave, reopen_around, set_aside, straight_back, take_back_results, undo};
 use crate::approval;
 use crate::command::{Operator, TaskRef};
 use crate::ctx::{Ctx, Move};
@@ -219,11 +219,20 @@ fn carry_out(
     reason: Option<&str>,
 ) {
     let visit = spot.visit(ctx.state());
-    let plan = visit.straight_back.clone();
     let own = visit.done.as_deref().filter(|done| !done.is_of_step());
     let vote = own.map(|done| approval::before(done, &operator.user));
     let way = set_aside::way_back(ctx.state(), spot.branch);
     let undone = way.undone(ctx.state(), spot);
+    // Once the way was walked again and has computed anything, the plan has the results of an older round.
+    let has_computed = |it: &Spot| {
+        let behind = it.visit(ctx.state());
+        *it != spot
+            && behind.left > 0
+            && crate::model::results(ctx.element(behind.element)).next().is_some()
+    };
+    let plan = visit.straight_back.clone().filter(|_| {
+        straight_back::passed_over(ctx.state(), spot) > 0 || !undone.iter().any(has_computed)
+    });
     let path = leave::undone(ctx.model, ctx.state(), &undone, Some(spot));
     let visits = undone.iter().map(|it| it.visit(ctx.state()));
     let flags = match plan {

@@ -95,6 +95,7 @@ pub(crate) fn return_task(
         Destination::Own { candidate, starts_anew } => (candidate, starts_anew),
         Destination::OfCaller(node) => {
             if !is_only_a_vote(ctx, item, operator, reason) {
+                warn_of_values(ctx, branch, variables);
                 leave_to_caller(ctx, (branch, Some(item)), &node, siblings, &operator.user, reason);
             }
             return Ok(());
@@ -165,6 +166,16 @@ fn leave_to_caller(
         close_items(ctx, item, operator);
     }
     return_to_caller::end_returned(ctx, node, operator, reason);
+}
+
+/// The caller goes back with its own values, so the changes that come with a return to it have no effect.
+fn warn_of_values(ctx: &mut Ctx<'_>, branch: LocalId, variables: &Variables) {
+    let changed = variables.iter().filter(|it| ctx.state().variable(branch, it.0) != Some(it.1));
+    let names = Vec::from_iter(changed.map(|it| &**it.0)).join(", ");
+    if !names.is_empty() {
+        let message = format!("the calling process keeps its own values: change {names} there");
+        ctx.warn("VARIABLES_IGNORED", None, message);
+    }
 }
 
 /// True if the return only counts as a vote, because others still have to decide.

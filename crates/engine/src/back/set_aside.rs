@@ -14,6 +14,7 @@ use bpmn::{ElementIndex, FlowIndex};
 use super::reopen_around::{self, Around};
 use super::target::Spot;
 use super::{event_branches, leave, undo};
+use crate::account::{Point, still_to_come};
 use crate::ctx::{Ctx, Move};
 use crate::event::{BranchExcused, BranchSetAside, ForkPassedAgain};
 use crate::flow::{join, merge, reach, region};
@@ -159,7 +160,7 @@ pub(super) fn holder(state: &Instance, mut branch: LocalId) -> LocalId {
 }
 
 /// A branch with those of the same region visit that became one with it: its token is theirs as well.
-fn with_joined(state: &Instance, branch: LocalId) -> Vec<LocalId> {
+pub(crate) fn with_joined(state: &Instance, branch: LocalId) -> Vec<LocalId> {
     let beside = state.region(state.branch(branch).region).branches.iter().copied();
     let joined = beside.filter(|other| *other != branch && holder(state, *other) == branch);
     [branch].into_iter().chain(joined).collect()
@@ -186,10 +187,7 @@ pub(crate) fn pass_again(
     }
     let before = &state.kept()[&region].lines;
     let held: BTreeSet<LocalId> = before.values().map(|line| holder(state, *line)).collect();
-    // If an administrator moved all of them elsewhere, the flow goes on with new ones.
-    let has_ended = |line: &LocalId| state.branch(holder(state, *line)).at == Place::Ended;
-    let are_moved = state.region(region).excused > 0
-        && flows.iter().all(|flow| before.get(flow).is_some_and(has_ended));
+    let are_moved = are_moved(state, region, flows);
     let (mut lines, mut moving) = (Vec::new(), Vec::new());
     let mut next = ctx.next_id();
     for flow in flows {
@@ -225,6 +223,39 @@ pub(crate) fn pass_again(
     }
     moving.into_iter().rev().for_each(|next| ctx.push(next));
     true
+}
+
+/// True if an administrator has moved the branches of all these flows elsewhere. The flow then goes on with new ones.
+fn are_moved(state: &Instance, region: LocalId, flows: &[FlowIndex]) -> bool {
+    let has_ended = |line: &LocalId| state.branch(holder(state, *line)).at == Place::Ended;
+    state.region(region).excused > 0
+        && flows.iter().all(|flow| state.kept()[&region].lines.get(flow).is_some_and(has_ended))
+}
+
+/// The elements that are still to come for some tokens. A fork that is passed again does not open the branches that
+/// have stayed or ended, so what lies in those does not come for the token that passes it.
+pub(crate) fn ahead_of(ctx: &Ctx<'_>, tokens: &[(LocalId, Point)]) -> BTreeSet<ElementIndex> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let behind = |flows: &[FlowIndex]| {
+        let starts = flows.iter().map(|it| Point::In(definition.flow(*it).target));
+        still_to_come(definition, &Vec::from_iter(starts))
+    };
+    let but = |left_out: &[LocalId]| {
+        let places = tokens.iter().filter(|it| !left_out.contains(&it.0)).map(|it| it.1);
+        still_to_come(definition, &Vec::from_iter(places))
+    };
+    let (mut ahead, awaited) = (but(&[]), awaited(ctx));
+    for region in state.kept().keys().copied().filter(|it| state.is_aside(*it)) {
+        let Some(fork) = state.region(region).element.map(|it| ctx.element(it)) else { continue };
+        if are_moved(state, region, &fork.outgoing) {
+            continue;
+        }
+        let (again, stayed): (Vec<FlowIndex>, Vec<FlowIndex>) =
+            fork.outgoing.iter().partition(|flow| awaited.contains(&(region, **flow)));
+        let closed = &(&behind(&stayed) - &behind(&again)) - &but(&who_comes_back(state, region));
+        ahead.retain(|it| !closed.contains(it));
+    }
+    ahead
 }
 
 /// Where the tokens of a fork begin that come again.

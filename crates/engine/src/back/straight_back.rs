@@ -34,7 +34,10 @@ const NOT_POSSIBLE: &str = "STRAIGHT_BACK_NOT_POSSIBLE";
 pub(crate) fn plan(ctx: &Ctx<'_>, to: Spot, vote: Option<Arc<Task>>) -> StraightBack {
     let path = &ctx.state().branch(to.branch).path;
     // Plans of these visits themselves are no longer valid.
-    let bare = |visit: &Visit| Visit { straight_back: None, ..visit.clone() };
+    let bare = |visit: &Visit| {
+        let decision = choices::choice_of(visit).cloned();
+        Visit { straight_back: None, decision, ..visit.clone() }
+    };
     let between = path[to.index..].iter().map(bare).collect();
     let seen = |name: &String| {
         let value = ctx.state().variable(to.branch, name)?;
@@ -65,12 +68,13 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     let keeps_work = ctx.state().account().went_back_by_itself()
         && is_approval(ctx.state().decision_of(branch))
         && passed.any(|(_, it)| calls::sends(ctx, it.element))
-        && !is_turned_by_answer(ctx, branch, &plan);
+        && !is_turned_by_answer(ctx, branch, &plan)
+        && !choices::has_outdated_lines(ctx, branch, &plan.between[0]);
     if let Some(why) = (!keeps_work).then(|| obstacle(ctx, branch, &plan, target)).flatten() {
         warn(ctx, target, &why);
         let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
         let results = match ctx.state().account().went_back_by_itself() {
-            true => take_back_results::of(ctx, between.map(|it| it.1)),
+            true => take_back_results::of(ctx, between.map(|it| it.1), &[]),
             false => take_back_results::flags(ctx, between.map(|it| it.1), element),
         };
         results.give(ctx, &[]);

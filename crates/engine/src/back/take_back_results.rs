@@ -25,10 +25,16 @@ pub(crate) use spared::take_back_outdated;
 type Earlier = BTreeMap<(Holder, Arc<str>), Option<Value>>;
 
 /// The values from before these visits, of the variables that nobody else has changed since. What people and
-/// workers have sent stays, and so does whatever is guarded.
-pub(super) fn of<'v>(ctx: &'v Ctx<'_>, undone: impl Iterator<Item = &'v Visit>) -> GivenBack {
+/// workers have sent stays, and so do whatever is guarded and the `causes` for which the flow goes back, unless
+/// the way would add to them once more.
+pub(super) fn of<'v>(
+    ctx: &'v Ctx<'_>,
+    undone: impl Iterator<Item = &'v Visit>,
+    causes: &[String],
+) -> GivenBack {
     let undone = straight_back::with_kept_ways(ctx.state(), undone);
     let mut values = before(ctx, &undone);
+    values.retain(|(_, name), _| !causes.iter().any(|it| **it == **name) || ctx.model.grows(name));
     values.extend(counts::without(ctx, &undone));
     given_back(ctx, values)
 }

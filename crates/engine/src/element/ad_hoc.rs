@@ -3,6 +3,7 @@
 
 use bpmn::{AdHoc, ElementIndex, ElementKind, SubProcessKind, Text};
 
+use crate::account::elsewhere::has_open_debt;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::event::{BranchOpened, IncidentCode};
@@ -89,7 +90,7 @@ pub(crate) fn branch_ended(ctx: &mut Ctx<'_>, scope: LocalId, ad_hoc: &AdHoc) {
         return;
     };
     match evaluate::condition_in(ctx, scope, condition) {
-        Ok(true) if lives && !ad_hoc.cancel_remaining => {}
+        Ok(true) if lives && (!ad_hoc.cancel_remaining || has_open_debt(ctx, scope)) => {}
         Ok(true) => {
             region::empty(ctx, scope);
             region::complete_scope(ctx, scope, element);

@@ -31,7 +31,7 @@ pub struct Waived {
     /// Its node.
     pub element: ElementIndex,
     /// Which one of its kind: the id of a step or of the region visit of a fork, or else the revision
-    /// of the decision. 0 for a node that was not reached.
+    /// of the decision or migration. 0 for a node that was not reached.
     pub id: u64,
 }
 

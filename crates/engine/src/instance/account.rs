@@ -118,7 +118,7 @@ pub(crate) struct Writer {
     pub(crate) is_submit: bool,
     /// True if the initiator decides at a node that the flow has come to again.
     pub(crate) is_again: bool,
-    /// True if the work is the initiator's, whoever does it.
+    /// True if the initiator has a part in the task, whoever writes there.
     pub(crate) is_hers: bool,
 }
 
@@ -402,7 +402,8 @@ impl Instance {
                     // What the output mappings of the node write belongs to its last vote.
                     let (vote, person) = (last.revision, last.operator.as_str().into());
                     let is_submit = vote == self.account.submitted_at;
-                    let is_hers = self.is_initiators(last.task, it.by.as_deref());
+                    let is_hers = self.is_initiators(last.task, it.by.as_deref())
+                        || self.has_initiator(it.task);
                     self.account.writer =
                         Some(Writer { vote, person, is_submit, is_again: false, is_hers });
                 }
@@ -472,9 +473,8 @@ impl Instance {
     fn enter_end_of_task(&mut self, task: LocalId) {
         if let Some(TaskOrigin::Inserted { step }) = self.task(task).map(|it| &it.origin) {
             self.enter_waiting(*step, self.activities[&task].element);
-        } else {
-            self.enter_added(task);
         }
+        self.enter_added(task);
     }
 
     /// A token leaves its node.
@@ -498,6 +498,15 @@ impl Instance {
         let mut people = holders.into_iter().flatten().map(Option::as_deref).chain([by]);
         people.any(|it| it.is_some() && it == self.initiator())
             || self.account.seldom.as_ref().is_some_and(|it| it.once_hers.contains(&item))
+    }
+
+    /// True if a work item of a task was meant for the initiator, or offered to her by name.
+    fn has_initiator(&self, task: LocalId) -> bool {
+        let is_she = |name: &String| Some(name.as_str()) == self.initiator();
+        let mut items = self.task(task).into_iter().flat_map(|it| &it.items);
+        items.any(|(id, it)| {
+            self.is_initiators(*id, None) || it.data.candidate_users.iter().any(is_she)
+        })
     }
 
     fn enter_holder(&mut self, item: LocalId) {
@@ -526,10 +535,11 @@ impl Instance {
             self.account.submitted_at = self.revision;
         }
         let (vote, person) = (self.revision, by.unwrap_or_default().into());
-        let is_hers = is_submit || self.is_initiators(item, by);
-        if let Some(person) = by.filter(|_| is_hers && !is_own) {
+        let is_for_her = is_submit || self.is_initiators(item, by);
+        if let Some(person) = by.filter(|_| is_for_her && !is_own) {
             self.enter_stand_in(id, person);
         }
+        let is_hers = is_for_her || self.has_initiator(id);
         self.account.writer = Some(Writer { vote, person, is_submit, is_again, is_hers });
     }
 }

@@ -233,10 +233,11 @@ impl Instance {
         self.visits_of(self.branches_in(regions))
     }
 
-    /// Every branch whose visits were not undone.
+    /// Every branch whose visits were not undone. There is none before the start.
     pub(crate) fn branches_that_stand(&self) -> Vec<LocalId> {
         let aside = self.kept.keys().copied().filter(|region| self.is_aside(*region));
-        self.branches_in(aside.chain([Self::ROOT_REGION]).collect())
+        let root = self.regions.contains_key(&Self::ROOT_REGION).then_some(Self::ROOT_REGION);
+        self.branches_in(aside.chain(root).collect())
     }
 
     /// The branches of region visits and of everything that opened inside them, except regions that

@@ -86,6 +86,18 @@ impl Model {
         found.map(|it| (it.element, it.expression)).collect()
     }
 
+    /// True if the file computes a variable from its own value, also by way of others, and does more than hand it on.
+    pub(crate) fn grows(&self, name: &str) -> bool {
+        let (made, marked) = (self.made_of(name), Value::from("\0"));
+        let scope: Variables = made.iter().map(|it| (it.as_str().into(), marked.clone())).collect();
+        let gives = |it| expr::evaluate(self.program(it), &scope, &expr::Limits::default()).ok();
+        sources::choosers(&self.definition).into_iter().any(|it| {
+            matches!(&it.role, Role::Computes(Some(result)) if self.made_of(result).contains(name))
+                && self.read_by(it.expression).any(|it| made.contains(&**it))
+                && gives(it.expression).as_ref() != Some(&marked)
+        })
+    }
+
     /// True for a mapping that only hands a variable on.
     pub(crate) fn copies(&self, mapping: &Mapping, name: &str) -> bool {
         let marked = Value::from("\0");

@@ -51,6 +51,7 @@ pub struct Model {
     main: BTreeSet<ElementIndex>,
     has_free_words: bool,
     has_calls: bool,
+    has_guarded_copies: bool,
     /// True if an expression calls Java code.
     calls_beans: bool,
     /// True if a node guards a variable that may be made of others, such as the item of a run or the result of a call.
@@ -109,6 +110,10 @@ impl Model {
         let has_calls =
             definition.elements.iter().any(|it| matches!(it.kind, ElementKind::CallActivity(_)));
         let forms = definition.node_forms.iter().map(|it| &it.fields);
+        let has_guarded_copies = (has_calls || !guarded.is_empty())
+            && definition.elements.iter().any(|it| {
+                matches!(it.kind, ElementKind::SubProcess { .. }) && locals(it).next().is_some()
+            });
         let guards_derived = (has_calls && !guarded.is_empty())
             || forms.flat_map(|it| node_forms::calculations(it)).any(|it| guarded.contains(it.0))
             || definition.elements.iter().any(|it| {
@@ -133,6 +138,7 @@ impl Model {
             main,
             has_free_words: false,
             has_calls,
+            has_guarded_copies,
             calls_beans: false,
             guards_derived,
             runs: BTreeMap::new(),
@@ -197,6 +203,11 @@ impl Model {
 
     pub(crate) fn has_calls(&self) -> bool {
         self.has_calls
+    }
+
+    /// True if there are guards or calls, and a sub-process begins with local variables.
+    pub(crate) fn has_guarded_copies(&self) -> bool {
+        self.has_guarded_copies
     }
 
     pub(crate) fn has_parallel_runs(&self) -> bool {

@@ -3,6 +3,7 @@
 use bpmn::ElementIndex;
 
 use super::check_entered;
+use crate::account::elsewhere::has_open_debt;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::data_object::Place;
@@ -50,6 +51,12 @@ pub(crate) fn complete(
     let element = ctx.state().activity(id).ok_or(Rejection::NotAdHoc(id))?.element;
     if ctx.state().is_alive(scope) && !cancel_remaining {
         return Err(Rejection::AdHocBusy(id));
+    }
+    if has_open_debt(ctx, scope) {
+        let reason =
+            "a task in it has a reject, or is asked again after a change; let it be decided first"
+                .to_owned();
+        return Err(Rejection::OperationNotPossible { operation: "complete_ad_hoc", reason });
     }
     region::empty(ctx, scope);
     region::complete_scope(ctx, scope, element);

@@ -60,7 +60,7 @@ fn decide(
         Some(_) => Place::Seen(branch),
         None => ctx.place_of_results(branch, element),
     };
-    let (decision, brought) = word_of(ctx, element, decision.as_deref(), variables);
+    let (decision, brought) = word_of(ctx, (branch, element), decision.as_deref(), variables);
     let word = decision.as_deref();
     if approval::is_approval(word) {
         form::check_seen(ctx, task, &command.variables, variables)?;
@@ -124,10 +124,10 @@ fn entered(
 
 /// The word of a decision, and the other variables. A variable `decision` is the word if no decision is
 /// given, where people approve by rules, or if it says no and no expression reads it. It is not stored
-/// beside a word.
+/// beside a word. An older one does not speak for people who approve by rules.
 fn word_of(
     ctx: &Ctx<'_>,
-    element: ElementIndex,
+    (branch, element): (LocalId, ElementIndex),
     decision: Option<&str>,
     variables: &Variables,
 ) -> (Option<String>, Variables) {
@@ -140,7 +140,13 @@ fn word_of(
         }
         _ => None,
     };
-    let word = decision.map(str::to_owned).or_else(in_variables);
+    let is_hidden = || {
+        matches!(ctx.state().variable(branch, DECISION), Some(Value::String(_)))
+            && !variables.contains_key(DECISION)
+            && (ctx.model.reads_decision() || ctx.state().parent().is_some())
+    };
+    let unspoken = || (has_rules && is_hidden()).then(|| crate::APPROVE.to_owned());
+    let word = decision.map(str::to_owned).or_else(in_variables).or_else(unspoken);
     let mut brought = variables.clone();
     if word.is_some() {
         brought.remove(DECISION);

@@ -195,25 +195,50 @@ pub(crate) fn participants(
 /// somebody who got the work from another, or one who is in another place of the directory now.
 pub(crate) fn mean_others_than(
     ctx: &Ctx<'_>,
-    (branch, element): (LocalId, ElementIndex),
+    place: (LocalId, ElementIndex),
     rules: &Approval,
     task: &Task,
 ) -> bool {
+    let Some((units, has_gap)) = meant(ctx, place, rules) else { return false };
+    let meant = units.concat();
+    let named = task.items.values().filter(|it| it.added.is_none());
+    !meant.is_empty()
+        && !has_gap
+        && named.filter_map(|it| it.data.assignee.as_ref()).any(|it| !meant.contains(it))
+}
+
+/// True if they find somebody who has no named place in a task, and shares none.
+pub(crate) fn mean_more_than(
+    ctx: &Ctx<'_>,
+    place: (LocalId, ElementIndex),
+    rules: &Approval,
+    task: &Task,
+) -> bool {
+    let named = task.items.values().filter(|it| it.added.is_none());
+    let held = Vec::from_iter(named.filter_map(|it| it.data.assignee.as_ref()));
+    let mut units = meant(ctx, place, rules).into_iter().flat_map(|it| it.0);
+    units.any(|unit| !unit.is_empty() && !unit.iter().any(|it| held.contains(&it)))
+}
+
+/// The people of each unit that the rules of a node find now, and whether somebody is missing who can't be passed
+/// over. None if they are not known.
+fn meant(
+    ctx: &Ctx<'_>,
+    (branch, element): (LocalId, ElementIndex),
+    rules: &Approval,
+) -> Option<(Vec<Vec<String>>, bool)> {
     let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
-    let Ok(Named { units, gaps, .. }) = named_people::units(&desk, rules) else { return false };
-    let mut meant: Vec<String> = Vec::new();
+    let Named { units, gaps, .. } = named_people::units(&desk, rules).ok()?;
+    let mut meant = Vec::new();
     for unit in &units {
         let members: Vec<String> = reasons::members(&desk.directory, &unit.groups).collect();
         // Groups may also come with the caller's token.
         if unit.is_everybody() || (members.is_empty() && !unit.groups.is_empty()) {
-            return false;
+            return None;
         }
-        meant.extend(unit.users.iter().cloned().chain(members));
+        meant.push(unit.users.iter().cloned().chain(members).collect());
     }
-    let named = task.items.values().filter(|it| it.added.is_none());
-    !meant.is_empty()
-        && !gaps.iter().any(gaps::Gap::forbids_pass)
-        && named.filter_map(|it| it.data.assignee.as_ref()).any(|it| !meant.contains(it))
+    Some((meant, gaps.iter().any(gaps::Gap::forbids_pass)))
 }
 
 /// Keeps only the first unit of each person, because nobody votes twice in one task.

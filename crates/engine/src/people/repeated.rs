@@ -4,25 +4,28 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bpmn::{Approval, Dedupe, FieldAccess};
+use bpmn::{Approval, Dedupe, ElementIndex, ElementKind, FieldAccess};
 
 use super::earlier_work::{self, Passed};
 use super::{Desk, UnitSpec};
 use crate::account::rests;
+use crate::account::words::EVERY;
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{Automatic, GuardedKept};
 use crate::key::LocalId;
+use crate::model;
 
 /// Marks the units of people whose earlier approval counts. This is never done for a task that
 /// opens by going back, because somebody wants it checked again, nor while a required field is
-/// empty. Undone approvals are not on the active path.
+/// empty. An approval is no payment either. Undone approvals are not on the active path.
 pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec]) {
     let state = desk.ctx.state();
     if rules.dedupe == Dedupe::None
         || state.branch(desk.branch).readmission.is_some()
         || desk.needs_person()
+        || desk.ctx.element(desk.element).extras().pays == Some(true)
     {
         return;
     }
@@ -79,14 +82,8 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     if vote.is_some_and(|it| it.decision.is_none() && state.is_imported(it.revision)) {
         return None;
     }
-    // Nobody has approved what was hidden from them.
-    let rights = &rules_of(desk.ctx, vote.map_or(found.element(), |it| it.element)).fields;
-    let was_hidden = |name: &Arc<str>| {
-        rights.access(name) == FieldAccess::Hidden
-            && rules.fields.access(name) != FieldAccess::Hidden
-            && rests::guards(desk.ctx, desk.element, name)
-    };
-    if !rules.guarded.is_empty() && state.variables_seen(desk.branch).keys().any(was_hidden) {
+    let earlier = vote.map_or(found.element(), |it| it.element);
+    if !rules.guarded.is_empty() && may_show_other_values(desk, rules, earlier) {
         return None;
     }
     let vote = vote.map_or(first.revision, |it| it.revision);
@@ -100,11 +97,44 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     (is_unchanged && !has_rejected).then_some(*found)
 }
 
+/// True if an earlier task may not have shown what this one guards: it hid some of that, its mappings have decided
+/// what became of its values, or one of the two has a local variable under a guarded name.
+fn may_show_other_values(desk: &Desk<'_, '_>, rules: &Approval, earlier: ElementIndex) -> bool {
+    let (ctx, rights) = (desk.ctx, &rules_of(desk.ctx, earlier).fields);
+    let guards = |name: &str| rests::guards(ctx, desk.element, name);
+    let was_hidden = |name: &str| {
+        rights.access(name) == FieldAccess::Hidden
+            && rules.fields.access(name) != FieldAccess::Hidden
+            && (guards(name) || name.split_once('.').is_some_and(|(table, _)| guards(table)))
+    };
+    let variables = ctx.state().variables_seen(desk.branch);
+    let columns = rights.named.keys().filter(|it| it.contains('.')).map(String::as_str);
+    let is_shared = |scope: &ElementIndex| {
+        ctx.element(*scope).extras().repeat.is_none()
+            && [earlier, desk.element].iter().all(|it| ctx.model.around(*it).any(|it| it == *scope))
+    };
+    let scopes = ctx.model.around(earlier).chain(ctx.model.around(desk.element));
+    let mut locals =
+        scopes.filter(|it| !is_shared(it)).flat_map(|it| model::locals(ctx.element(it)));
+    let has_verdict =
+        matches!(&ctx.element(earlier).kind, ElementKind::UserTask(it) if it.verdict.is_some());
+    variables.keys().map(|it| &**it).chain(columns).any(was_hidden)
+        || locals.any(|it| guards(it))
+        || ctx.element(earlier).extras().outputs.len() > usize::from(has_verdict)
+}
+
 /// Stores the guarded variables when a manual node is left. Later nodes compare them before they
 /// skip a person who approved here.
 pub(crate) fn keep_guarded(ctx: &mut Ctx<'_>, branch: LocalId) {
     if !ctx.model.guarded().is_empty() {
-        let variables = guarded_now(ctx, branch);
+        let (state, mut variables) = (ctx.state(), guarded_now(ctx, branch));
+        if ctx.model.has_guarded_copies() && ctx.model.guarded().contains(EVERY) {
+            let copies = state.branches_around(branch).skip(1).map(|it| &state.branch(it).locals);
+            let names = copies.flat_map(|it| it.keys());
+            variables.extend(
+                names.filter_map(|it| Some((it.clone(), state.variable(branch, it)?.clone()))),
+            );
+        }
         ctx.emit(GuardedKept { branch, variables });
     }
 }

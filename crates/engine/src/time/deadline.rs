@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
 use crate::account::words;
-use crate::approval::vote;
+use crate::approval::{lost_refusals, vote};
 use crate::ctx::{Automatism, Ctx};
 use crate::data::evaluate::name;
 use crate::data::{clock, form};
@@ -168,8 +168,10 @@ fn who_must_decide(ctx: &Ctx<'_>, id: LocalId, rules: &Approval) -> Option<&'sta
     };
     if words::signs_approvals(rules) {
         Some("an approval needs a signature")
-    } else if task.items.iter().any(objects) {
+    } else if task.items.iter().any(objects) || !lost_refusals::objectors(ctx, id).is_empty() {
         Some("somebody who has refused has not decided again")
+    } else if lost_refusals::may_have_forgotten_one(ctx, id) {
+        Some("somebody may have refused the earlier values")
     } else if vote::needs_one_who_is_gone(rules, task, &ctx.library.directory()) {
         Some("it is the turn of somebody who has left or is not known")
     } else {

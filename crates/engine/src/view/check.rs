@@ -6,7 +6,7 @@ use bpmn::{ElementKind, SubProcessKind};
 use crate::approval;
 use crate::approval::valid_decisions;
 use crate::element::{compensation, waiting};
-use crate::event::{Parcel, Purpose, Wait};
+use crate::event::{IncidentCode, Parcel, Purpose, Wait};
 use crate::flow::join;
 use crate::instance::{ActivityState, Instance, Place, Status};
 use crate::key::LocalId;
@@ -391,7 +391,8 @@ fn waking(state: &Instance, wrong: &mut Vec<String>) {
     let waits = |id: LocalId| waiting::waits(state, id);
     let goes_on =
         |it: &std::sync::Arc<crate::Branch>| matches!(it.at, Place::Activity(id) if !waits(id));
-    let is_held = |id: LocalId| waits(id) && state.branches().values().any(goes_on);
+    let is_stuck = || state.incidents().values().any(|it| it.code == IncidentCode::StuckJoin);
+    let is_held = |id: LocalId| waits(id) && (state.branches().values().any(goes_on) || is_stuck());
     for (id, activity) in state.activities().iter() {
         match &activity.state {
             ActivityState::Parked { .. }

@@ -123,3 +123,48 @@ fn a_line_on_a_calculated_field_does_not_leave_out_who_guards_its_source() {
         assert_eq!(state_after(process, &commands), wanted);
     }
 }
+
+/// True if the last check has stopped the request after these commands.
+fn stops(process: &str, commands: &str) -> bool {
+    let mut driver = Driver::new(model(&format!("{process}\njob pay pays=true -> e\nend e")));
+    driver.may_stop = true;
+    for line in commands.split("; ") {
+        let printed = script::carry_out(&mut driver, &Vec::from_iter(line.split(' '))).unwrap();
+        assert!(!printed.starts_with('!'), "{line}: {printed}");
+    }
+    assert_eq!(driver.nodes(), ["pay"], "{process}");
+    driver.instance.incidents().values().any(|it| it.code == engine::IncidentCode::NotEarned)
+}
+
+#[test]
+fn a_script_that_overwrites_a_source_outdates_what_was_decided_on_its_results() {
+    let gated = "xor x -> a [= total > 1000], b default\nuser a +guarded=amount -> b";
+    for (choice, first) in [
+        (gated, ""),
+        ("user x +guarded=total -> b", "complete x; "),
+        ("user x +guarded=amount +autoSkip==total<1000 -> b", ""),
+    ] {
+        for (formula, is_stopped) in [("final", true), ("amount*100", true), ("amount", false)] {
+            let process = format!(
+                "start s -> k\neval k do==amount*2 result=total -> x\n{choice}
+                user b -> up\neval up do=={formula} result=amount -> pay"
+            );
+            let commands = format!("start $amount=100; {first}complete b $final=9000");
+            assert_eq!(stops(&process, &commands), is_stopped, "{process}");
+        }
+    }
+    let late = "start s -> k\neval k do==amount*2 result=total -> b\nuser b -> up
+        eval up do==final result=amount -> x\nxor x -> a [= total > 1000], pay default
+        user a +guarded=amount -> pay";
+    assert!(stops(late, "start $amount=100; complete b $final=9000"));
+}
+
+#[test]
+fn a_script_may_go_on_with_a_computation_before_anything_is_decided_on_it() {
+    let process = "start s -> draft\nuser draft -> k\neval k do==total*0.1 result=tax -> clerk
+        user clerk -> up\neval up do==total+tax result=total -> a\nuser a +guarded=tax,total -> pay";
+    assert!(!stops(
+        process,
+        "start $total=1; complete draft $total=100; complete clerk; complete a"
+    ));
+}

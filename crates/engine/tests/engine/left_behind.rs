@@ -270,6 +270,21 @@ fn stopped(process: &str, acts: &str) -> String {
 }
 
 #[test]
+fn a_payment_waits_for_a_refusal_at_a_join_that_is_stuck() {
+    let process = format!(
+        "start s -> f\nand f -> a, m\nuser a who=law -> j\nuser m -> j\nboundary t on=m duration=PT1H -> z
+        and j -> x\nxor x -> no [= decisions.a = \"reject\"], z default\nend no outcome=no rejected
+        user z -> pay\n{REST}"
+    );
+    let acts = "complete a user=law decision=reject; wait 3600000; complete z";
+    let mut family = Family::start(&process, IDLE);
+    family.caller(acts);
+    let mut states = family.members[0].instance.activities().values().map(|it| &it.state);
+    assert!(!states.any(|it| matches!(it, engine::ActivityState::Job(_))));
+    assert_eq!(family.members[0].nodes(), ["j", "pay"]);
+}
+
+#[test]
 fn the_flow_does_not_jump_along_the_way_of_an_event() {
     let late = "xor x -> price [= decision = \"late\"], a default";
     for first in [

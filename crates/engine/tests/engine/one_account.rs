@@ -1,16 +1,18 @@
 //! All branches and called instances have one account. The golden scripts have the cases of one instance that
 //! need no incident.
 
+use std::sync::Arc;
+
 use engine::{
-    Command, DefinitionRef, HearChild, IncidentCode, Instance, Key, Parcel, Parent, Partition,
-    StartInstance,
+    Command, DefinitionRef, HearChild, IncidentCode, Instance, Key, Model, Parcel, Parent,
+    Partition, StartInstance,
 };
 
 use crate::support::{Driver, model, script};
 
 /// A caller, and the instances that it has called.
 pub(crate) struct Family {
-    called: &'static str,
+    called: Arc<Model>,
     pub(crate) members: Vec<Driver>,
     /// While false, parcels stay on their way.
     pub(crate) delivers: bool,
@@ -19,7 +21,7 @@ pub(crate) struct Family {
 impl Family {
     /// Starts with an amount of 100. `CALL` is a call `c` that hands all in and out, `ONE_WAY` one that hands
     /// nothing back.
-    pub(crate) fn start(caller: &str, called: &'static str) -> Self {
+    pub(crate) fn start(caller: &str, called: &str) -> Self {
         let call = |all_out: bool| {
             format!(
                 "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\" \
@@ -27,10 +29,17 @@ impl Family {
             )
         };
         let caller = caller.replace("CALL", &call(true)).replace("ONE_WAY", &call(false));
-        let mut members = vec![Driver::new(model(&caller))];
-        members[0].library.child = Some(model(called));
+        let mut family = Self::of(&caller, called);
+        family.caller("start by=ines $amount=100");
+        family
+    }
+
+    /// A caller that has not started.
+    pub(crate) fn of(caller: &str, called: &str) -> Self {
+        let (mut members, called) = (vec![Driver::new(model(caller))], model(called));
+        members[0].library.child = Some(called.clone());
         let mut family = Self { called, members, delivers: true };
-        family.caller("deploy child=1; start by=ines $amount=100");
+        family.caller("deploy child=1");
         family
     }
 
@@ -48,7 +57,9 @@ impl Family {
             assert!(!printed.starts_with('!'), "before {line}: {printed}");
             let words: Vec<&str> = line.split_whitespace().collect();
             printed = script::carry_out(self.member(at), &words).unwrap();
-            while self.delivers && self.deliver() {}
+            while self.delivers && self.deliver() {
+                assert!(self.members.len() < 200, "after {line}, calls start without end");
+            }
         }
         printed
     }
@@ -69,13 +80,18 @@ impl Family {
         let Some((sender, (&parcel, content))) = first else { return false };
         let (from, mut child) = (self.members[sender].instance.key(), None);
         let (to, command) = match content.clone() {
-            Parcel::StartChild { call, definition, version, variables, .. } => {
+            Parcel::StartChild { call, definition, version, variables, caller_path, .. } => {
                 let key = Key::instance_of(Partition(0), self.members.len() as u64 + 1);
                 let (instance, may_stop) = (Instance::unborn(key), self.members[0].may_stop);
-                let driver = Driver { instance, may_stop, ..Driver::new(model(self.called)) };
+                let inner =
+                    self.members[0].library.inner.clone().filter(|_| &*definition == "inner");
+                let model = inner.unwrap_or_else(|| self.called.clone());
+                let driver = Driver { instance, may_stop, ..Driver::new(model) };
                 let start = StartInstance {
                     definition: DefinitionRef { key: definition, version },
                     parent: Some(Parent { instance: from, call, depth: 1 }),
+                    caller_path: Some(caller_path),
+                    root_caller: Some(self.members[sender].instance.family()),
                     variables,
                     ..driver.start_of(&[])
                 };
@@ -84,13 +100,15 @@ impl Family {
                 (key, Command::Start(start))
             }
             Parcel::ToParent { parent, call, news } => {
-                let heard = HearChild { call, child: Some(from), news, decided: false };
+                let decided = self.members[sender].instance.last_transition().is_some();
+                let heard = HearChild { call, child: Some(from), news, decided };
                 (parent, Command::ChildNews(heard))
             }
             Parcel::CancelChild { child } => (child, Command::Cancel),
             Parcel::UndoChild { child, operator, reason } => {
                 (child, Command::Undo { operator, reason })
             }
+            Parcel::RedoChild { child } => (child, Command::Redo),
             Parcel::ReturnIntoChild { child, back } => (child, Command::ReturnInto(back)),
             Parcel::ToChild { child, order } => (child, Command::FromCaller(order)),
             _ => (from, Command::ParcelDelivered { parcel, child }),

@@ -82,7 +82,11 @@ fn in_caller<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>, &Activity) -> T) -> O
 }
 
 /// A variable without the local ones of the activity that a branch is at.
-fn value_around<'s>(state: &'s Instance, branch: LocalId, name: &str) -> Option<&'s Value> {
+pub(super) fn value_around<'s>(
+    state: &'s Instance,
+    branch: LocalId,
+    name: &str,
+) -> Option<&'s Value> {
     state.held_by(state.holder_around(branch, name)?)?.get(name)
 }
 

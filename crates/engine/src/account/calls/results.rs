@@ -22,7 +22,7 @@ fn computes_within(
 ) -> bool {
     let source = model.definition().element(element);
     let ElementKind::CallActivity(call) = &source.kind else {
-        return model::results(source).any(|it| it == name);
+        return model::results(source).any(|it| it == name) && !hands_back(model, element, name);
     };
     let called = called_at(ctx, model, element).filter(|_| depth > 0);
     let is_computed_there = |name: &str| {
@@ -38,6 +38,24 @@ fn computes_within(
     let outputs = call.outputs.iter().chain(&source.extras().outputs);
     let mut own = outputs.filter(|it| it.target.first().is_some_and(|it| it == name)).peekable();
     if own.peek().is_some() { own.any(computes) } else { is_computed_there(name) }
+}
+
+/// True if a task or a sub-process only takes a copy of a variable, and maps it back as people have left it.
+fn hands_back(model: &Model, element: ElementIndex, name: &str) -> bool {
+    let source = model.definition().element(element);
+    let (inputs, outputs) = (&source.extras().inputs, &source.extras().outputs);
+    let copies =
+        inputs.iter().filter(|it| model.copies(it, name)).filter_map(|it| it.target.first());
+    let is_set_inside = |copy: &str| {
+        let mut inside =
+            elements(model).filter(|it| model.definition().element(*it).parent == Some(element));
+        inside.any(|at| model.set_within(at).any(|it| it == copy) && !hands_back(model, at, copy))
+    };
+    matches!(source.kind, ElementKind::UserTask(_) | ElementKind::SubProcess { .. })
+        && copies.into_iter().any(|copy| {
+            outputs.iter().any(|it| it.target == [name] && model.copies(it, copy))
+                && !is_set_inside(copy)
+        })
 }
 
 /// True if the process that an element calls needs a result in its next round: it builds on it, or learns from it

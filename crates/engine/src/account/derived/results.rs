@@ -7,9 +7,9 @@ use bpmn::{CallActivity, ElementKind, Mapping, Repeat, ServiceTask};
 use expr::Value;
 
 use super::stale::{Made, Values};
-use super::{Step, Walk, entered_at};
+use super::{Step, Walk, began_at};
 use crate::account::choices::LeftOut;
-use crate::account::{called, calls, refusals};
+use crate::account::{called, calls, refusals, rests};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed::{self, Anew};
@@ -25,7 +25,7 @@ impl Walk<'_, '_> {
         let (ctx, element) = (self.ctx, step.visit.element);
         let (source, mut seen) = (ctx.element(element), self.read(step));
         let is_run = computed::is_run(ctx.state(), step.spot.branch, element);
-        let later: Vec<Arc<str>> = seen.sources().cloned().collect();
+        let later = self.read_over(self.values.newest(), step);
         let mut made = if computed::gives(source) {
             if is_run { Vec::new() } else { self.computed(step, &seen) }
         } else {
@@ -43,7 +43,7 @@ impl Walk<'_, '_> {
             if let (Some(Repeat::MultiInstance(rules)), false) = (&source.extras().repeat, is_run) {
                 let read = rules.output_element.iter().flat_map(|it| ctx.model.read_by(it));
                 let read = read.map(|it| &**it).chain(ctx.model.read_by_runs(element));
-                let runs = self.seen(step, entered_at(ctx.state(), step.spot));
+                let runs = self.seen(step, began_at(ctx.state(), step.spot));
                 let collected = rules.output_collection.as_deref().zip(runs.cause(read));
                 made.extend(collected.map(|(name, it)| it.makes(&name.into(), None, step.until)));
             }
@@ -51,7 +51,7 @@ impl Walk<'_, '_> {
         };
         made.extend(self.steered(step));
         // Whoever has changed a variable since has replaced what the visit gave it.
-        made.retain(|(name, _)| !later.contains(name));
+        made.retain(|(name, _)| !later.has(name));
         for name in model::results(source) {
             self.makers.entry(name.into()).or_insert(step.number);
         }
@@ -130,9 +130,10 @@ impl Walk<'_, '_> {
     ) -> Made {
         let Some(mut cause) = seen.cause(read) else { return (name.clone(), None) };
         let (state, mut is_at_hand) = (self.ctx.state(), true);
+        let changed = rests::changed(state, step.spot.branch, step.visit.gave, 0);
         for it in read.iter().filter(|it| !seen.has(it)) {
             let is_overwritten =
-                state.changed_at(it) > step.visit.gave && state.writer_of(it).is_none();
+                changed.iter().any(|own| own.name == *it) && state.writer_of(it).is_none();
             if is_overwritten {
                 cause.first = cause.first.min(self.makers.get(it).copied().unwrap_or(usize::MAX));
             }
@@ -170,7 +171,8 @@ impl Walk<'_, '_> {
         results: &mut Variables,
     ) -> Vec<Made> {
         let (ctx, element) = (self.ctx, step.visit.element);
-        let mut given = self.seen(step, entered_at(ctx.state(), step.spot));
+        let began = began_at(ctx.state(), step.spot);
+        let mut given = self.and_later(self.seen(step, began), step);
         // What it has handed back itself is no news to it.
         let own = given
             .sources()
@@ -180,7 +182,7 @@ impl Walk<'_, '_> {
         let names: Vec<String> = names.collect();
         self.mapped(step, &mut given, &call.own.inputs, None);
         self.mapped(step, &mut given, &call.inputs, None);
-        let given = given.handed_in(&names);
+        let given = given.handed_in(&names, ctx.state(), began);
         let of_all = given.cause(given.names());
         let walk = |there: &Ctx<'_>| {
             let (changed, call) = (self.changed.clone(), Some(step.number));

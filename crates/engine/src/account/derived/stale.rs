@@ -9,6 +9,9 @@ use crate::command::Variables;
 use crate::instance::{Instance, kept};
 use crate::key::LocalId;
 
+/// The time of a copy that no write replaces.
+const OUTLASTS: u64 = u64::MAX - 1;
+
 /// A value that rests on the old value of a variable.
 #[derive(Debug, Clone)]
 pub(super) struct Stale {
@@ -22,6 +25,8 @@ pub(super) struct Stale {
     since: u64,
     /// What it would be now. None if nobody knows.
     value: Option<Value>,
+    /// False if only a worker or the like may have made it of the sources. Those see all variables, so nobody knows.
+    pub(super) is_by_file: bool,
 }
 
 impl Stale {
@@ -41,12 +46,26 @@ impl Stale {
         Self { value: None, ..self.clone() }
     }
 
+    /// An activity that is over has got it as a copy. If others have changed a source since that `began`, the process
+    /// has their value, whatever was written to the copy.
+    pub(super) fn outlast(&mut self, state: &Instance, began: u64) {
+        if self.sources.keys().any(|it| state.changed_at(it) > began) {
+            self.since = OUTLASTS;
+        }
+    }
+
+    /// The variable that a worker or the like may have made of it at a revision.
+    pub(super) fn may_make(&self, name: &Arc<str>, since: u64) -> Made {
+        Self { is_by_file: false, ..self.clone() }.makes(name, None, since)
+    }
+
     fn and(mut self, other: &Self) -> Self {
         for (name, is_by_submit) in &other.sources {
             *self.sources.entry(name.clone()).or_default() |= is_by_submit;
         }
         self.through.extend(other.through.iter().cloned());
         self.first = self.first.min(other.first);
+        self.is_by_file |= other.is_by_file;
         self.value = self.value.filter(|_| other.is_known());
         self
     }
@@ -75,6 +94,13 @@ impl Values {
     /// The variables that have changed themselves.
     pub(super) fn sources(&self) -> impl Iterator<Item = &Arc<str>> {
         self.0.iter().filter(|it| it.1.through.is_empty()).map(|it| it.0)
+    }
+
+    /// Those, and the copies that [`Stale::outlast`] what is written to them.
+    pub(super) fn newest(&self) -> Self {
+        let mut found = self.clone();
+        found.0.retain(|_, it| it.through.is_empty() || it.since == OUTLASTS);
+        found
     }
 
     /// The values that are known.
@@ -118,7 +144,21 @@ impl Values {
     /// A step has read a variable that has this value now.
     pub(super) fn add_source(&mut self, name: Arc<str>, by_submit: bool, first: usize, now: Value) {
         let (sources, through) = (BTreeMap::from([(name.clone(), by_submit)]), BTreeSet::new());
-        self.0.entry(name).or_insert(Stale { sources, through, first, since: 0, value: Some(now) });
+        let source =
+            Stale { sources, through, first, since: 0, value: Some(now), is_by_file: true };
+        self.0.entry(name).or_insert(source);
+    }
+
+    /// Forgets a value that would hide a change since a revision: it was made later in another branch, or it only may
+    /// have been made by a worker.
+    pub(super) fn make_way(&mut self, name: &str, than: u64) {
+        if self
+            .0
+            .get(name)
+            .is_some_and(|it| !it.is_by_file || (than < it.since && it.since < OUTLASTS))
+        {
+            self.0.remove(name);
+        }
     }
 
     /// Forgets the values that somebody has replaced before a revision, unless they have come back since.
@@ -134,16 +174,19 @@ impl Values {
         });
     }
 
-    /// Those that a called instance gets.
-    pub(super) fn handed_in(mut self, names: &[String]) -> Self {
+    /// Those that the instance of a call gets.
+    pub(super) fn handed_in(mut self, names: &[String], caller: &Instance, began: u64) -> Self {
         self.0.retain(|name, _| names.iter().any(|it| **it == **name));
-        self.0.values_mut().for_each(|it| it.since = 0);
+        for it in self.0.values_mut() {
+            it.since = 0;
+            it.outlast(caller, began);
+        }
         self
     }
 
     /// Those that a called instance has made, as its caller gets them at a revision.
     pub(super) fn handed_back(&self, at: u64) -> Vec<Made> {
-        let made = self.0.iter().filter(|it| it.1.since > 0);
+        let made = self.0.iter().filter(|it| ![0, OUTLASTS].contains(&it.1.since));
         made.map(|(name, it)| it.makes(name, it.value.clone(), at)).collect()
     }
 }

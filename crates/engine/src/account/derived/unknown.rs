@@ -6,11 +6,11 @@
 
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, Trigger};
+use bpmn::{ElementIndex, ElementKind, Expression, SubProcessKind, Text, Trigger};
 use expr::Value;
 
 use super::stale::{Made, Stale, Values};
-use super::{Step, Walk, entered_at};
+use super::{Step, Walk, began_at};
 use crate::account::choices::LeftOut;
 use crate::account::{Point, refusals, rests};
 use crate::command::Variables;
@@ -42,7 +42,7 @@ impl Walk<'_, '_> {
             self.judge_exits(step, &cause, |it| refusals::catches_thrown(ctx, it));
         }
         let mut made = self.may_have_set(step, &cause);
-        made.extend(answered.map(|name| cause.makes(name, None, step.until)));
+        made.extend(answered.map(|name| cause.may_make(name, step.until)));
         made
     }
 
@@ -81,6 +81,18 @@ impl Walk<'_, '_> {
         made
     }
 
+    /// The list of an ad-hoc sub-process has left out the activities that it would start now.
+    pub(super) fn judge_listed(&mut self, step: Step<'_>, seen: &Values) {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        if let ElementKind::SubProcess { kind: SubProcessKind::AdHoc(rules), .. } =
+            &ctx.element(element).kind
+            && let Some(Text::Expression(list)) = &rules.active_elements
+            && self.may_differ(step, seen, list)
+        {
+            self.judge(step, seen.cause(ctx.model.read_by(list)), &LeftOut::of(element));
+        }
+    }
+
     /// If a condition at the boundary of an activity holds for the values that this was completed with, and
     /// [`crate::flow::last_look`] has not let its event happen, that was left out.
     fn judge_missed_conditions(&mut self, step: Step<'_>) {
@@ -94,7 +106,7 @@ impl Walk<'_, '_> {
             };
             for trigger in &catch.triggers {
                 let Trigger::Condition { condition, .. } = trigger else { continue };
-                let entered = entered_at(ctx.state(), step.spot);
+                let entered = began_at(ctx.state(), step.spot);
                 let seen = self.read(Step { at: entered, ..step });
                 let Some(cause) = seen.cause(ctx.model.read_by(condition)) else { continue };
                 let mut visits = ctx.state().visits_that_stand().into_iter();
@@ -111,7 +123,7 @@ impl Walk<'_, '_> {
     fn may_differ(&self, step: Step<'_>, seen: &Values, expression: &Expression) -> bool {
         let (ctx, state, branch) = (self.ctx, self.ctx.state(), step.spot.branch);
         let Some(cause) = seen.cause(ctx.model.read_by(expression)) else { return false };
-        let entered = entered_at(state, step.spot);
+        let entered = began_at(state, step.spot);
         let is_steady = |name: &Arc<str>| {
             seen.has(name)
                 || (state.changed_at(name) <= entered && state.variable(branch, name).is_some())
@@ -133,7 +145,7 @@ impl Walk<'_, '_> {
         self.lost.get_or_insert_with(|| cause.clone());
         // Listeners also answer before the work of their element.
         let has_listeners = !ctx.element(step.visit.element).extras().handlers.is_empty();
-        let from = if has_listeners { entered_at(state, step.spot) } else { step.visit.gave };
+        let from = if has_listeners { began_at(state, step.spot) } else { step.visit.gave };
         let later = rests::changed(state, branch, step.at, 0);
         let is_open = |name: &&str| {
             let is_own = (from..step.until).contains(&state.changed_at(name))
@@ -150,7 +162,7 @@ impl Walk<'_, '_> {
                 && (is_own || was_unset || self.constants.contains(*name))
         };
         let names = ctx.model.used_names().into_iter().filter(is_open);
-        names.map(|name| cause.makes(&name.into(), None, step.until)).collect()
+        names.map(|name| cause.may_make(&name.into(), step.until)).collect()
     }
 
     /// The events by which an element can be left.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, FlowIndex, Text};
 use expr::Value;
 
-use super::{Cause, Names, Recount, Retry, entered_at, is_over};
+use super::{Cause, Names, Recount, Retry, began_at, is_over};
 use crate::account::choices::{self, LeftOut};
 use crate::account::way::is_decision;
 use crate::account::{Entry, Point, calls, can_approve, can_reach, has_effect, waivers};
@@ -288,7 +288,7 @@ impl Recount<'_, '_> {
             return None;
         }
         let names = read.iter().filter(|it| self.count.other.contains_key(*it));
-        let from = back::way_back_to(state, spot).map_or(0, |it| entered_at(state, it));
+        let from = back::way_back_to(state, spot).map_or(0, |it| began_at(state, it));
         let mut done = self.standing.iter().map(|it| it.visit(state)).filter(|it| it.left > from);
         let retry = match self.count.cause(read).and_then(|it| it.undone_at) {
             _ if done.any(|it| calls::sends(self.ctx, it.element)) => Retry::Impossible,

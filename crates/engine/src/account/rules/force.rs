@@ -47,7 +47,7 @@ pub(super) fn earlier_models(ctx: &Ctx<'_>, state: &Instance) -> Vec<(Definition
 }
 
 /// True if a file has rules for an instance.
-fn has_own(ctx: &Ctx<'_>, model: &Model, state: &Instance) -> bool {
+pub(super) fn has_own(ctx: &Ctx<'_>, model: &Model, state: &Instance) -> bool {
     !model.definition().rules.is_empty()
         || state.account().rules().is_some_and(|it| it.is_inherited)
         || (state.parent().is_some() && state.imported().is_some())
@@ -178,12 +178,23 @@ impl Force {
 impl Binding {
     /// What a step of an instance is to this rule: the most that any of its versions says.
     pub(super) fn stake(&self, ctx: &Ctx<'_>, element: ElementIndex) -> Stake {
+        let earlier = earlier_models(ctx, ctx.state());
+        self.stake_after(ctx.model, element, earlier.iter().map(|it| it.1.as_ref()))
+    }
+
+    /// The same for a step of any version that comes after some others.
+    pub(super) fn stake_after<'m>(
+        &self,
+        model: &Model,
+        element: ElementIndex,
+        earlier: impl Iterator<Item = &'m Model>,
+    ) -> Stake {
         let of = |model: &Model, it| reach::stake(model, it, &self.rule, self.file.is_none());
-        let (step, earlier) = (ctx.element(element), earlier_models(ctx, ctx.state()));
-        let earlier = earlier.iter().flat_map(|(_, model)| {
+        let step = model.definition().element(element);
+        let earlier = earlier.flat_map(|model| {
             reach::counterparts(model, step).into_iter().map(move |it| of(model, it))
         });
-        earlier.fold(of(ctx.model, element), Stake::max)
+        earlier.fold(of(model, element), Stake::max)
     }
 
     /// True if a job type or message is among the payments of this rule. It may be an expression.

@@ -180,7 +180,8 @@ impl Case<'_> {
                 && is_same_name(&it.counted.by, &approval.counted.by)
                 && moment(it) > moment(approval)
         };
-        values.iter().all(|(name, now)| approval.note.values.get(name) == Some(now))
+        !approval.may_be_request
+            && values.iter().all(|(name, now)| approval.note.values.get(name) == Some(now))
             && !self.evidence.casts.iter().any(takes_it_back)
     }
 

@@ -15,6 +15,7 @@ mod refusal_path;
 mod judge;
 mod gate;
 mod ways_on;
+pub(crate) mod migration;
 
 pub use condition::rule_condition_fault;
 pub(crate) use findings::faults_of_conditions;

@@ -129,7 +129,7 @@ fn only_takes_back(model: &Model, element: ElementIndex) -> bool {
         || !can_approve(definition, Point::In(element), None)
 }
 
-fn indexes(model: &Model) -> impl Iterator<Item = ElementIndex> {
+pub(super) fn indexes(model: &Model) -> impl Iterator<Item = ElementIndex> {
     (0u32..).map(ElementIndex).take(model.definition().elements.len())
 }
 

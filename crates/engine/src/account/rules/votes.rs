@@ -17,7 +17,7 @@ use crate::ctx::Ctx;
 use crate::data::evaluate::INITIATOR;
 use crate::directory::Directory;
 use crate::event::{Capacity, CountedVote, RuleWaived, VoteNoted, VotePart};
-use crate::instance::{ActivityState, Measure, Task, Transition, kept};
+use crate::instance::{ActivityState, ItemState, Measure, Task, Transition, kept};
 use crate::key::{Key, LocalId, Millis};
 use crate::{RETURN, approval, is_same_name, people};
 
@@ -27,6 +27,8 @@ pub(super) struct Cast {
     pub(super) note: VoteNoted,
     /// False for a refusal, and for a word that holds the request back.
     pub(super) approves: bool,
+    /// True if the initiator has made it in the first task, where it may be no more than her request.
+    pub(super) may_be_request: bool,
     /// For each rule in force: true if it was made at a step that pays.
     pub(super) pays: Vec<bool>,
     /// True if it is of another run of a repeated activity than the place that is checked.
@@ -65,20 +67,26 @@ impl Evidence {
     ) {
         let state = ctx.state();
         let is_apart = |it| is_apart || from.is_some_and(|from| state.is_of_another_run(it, from));
+        // A no beside the flow, as at a reminder, stops nothing. So a yes there approves nothing in the flow.
+        let place = from.and_then(|it| state.branch(it).path.last());
+        let is_for_flow = place.is_none_or(|it| ctx.model.is_main(it.element));
+        let cast = |branch, task, vote: &Transition| {
+            let is_beside = is_for_flow && !ctx.model.is_main(vote.element);
+            cast(ctx, force, branch, task, vote)
+                .filter(|it| !is_beside || !it.approves || it.pays.contains(&true))
+        };
         let mut children = Vec::new();
         for spot in account::current(ctx.model.definition(), state, None) {
             let visit = spot.visit(state);
             let task = visit.done.as_ref().and_then(|it| it.vote.as_deref());
-            let casts =
-                visit.decided.iter().filter_map(|it| cast(ctx, force, spot.branch, task, it));
+            let casts = visit.decided.iter().filter_map(|it| cast(spot.branch, task, it));
             self.casts
                 .extend(casts.map(|it| Cast { is_of_another_run: is_apart(spot.branch), ..it }));
             children.extend(visit.called.iter().map(|it| (*it, spot.branch)));
         }
         for (id, open) in state.activities().having(Measure::Tasks) {
             let votes = state.votes_of(*id);
-            let casts =
-                votes.iter().filter_map(|it| cast(ctx, force, open.branch, state.task(*id), it));
+            let casts = votes.iter().filter_map(|it| cast(open.branch, state.task(*id), it));
             self.casts
                 .extend(casts.map(|it| Cast { is_of_another_run: is_apart(open.branch), ..it }));
         }
@@ -145,8 +153,26 @@ fn cast(
         at: vote.at,
         is_noted: noted.is_some(),
     };
-    let approves = words::is_approval(word) && !word.is_some_and(holds_back);
-    Some(Cast { counted, note, approves, pays, is_of_another_run: false })
+    let approves = words::is_approval(word)
+        && !word.is_some_and(holds_back)
+        && !task.is_some_and(|it| is_overruled(it, vote.task));
+    let may_be_request = is_hers && !note.is_step && is_draft(ctx, vote.element, word);
+    Some(Cast { counted, note, approves, may_be_request, pays, is_of_another_run: false })
+}
+
+/// True for a decision whose word says that it submits, and for one without a word in the first task.
+fn is_draft(ctx: &Ctx<'_>, node: ElementIndex, word: Option<&str>) -> bool {
+    let is_first = ctx.state().decisions().front().is_some_and(|it| it.element == node);
+    word.map_or(is_first, words::is_submit)
+}
+
+/// True if somebody who was added behind a work item has rejected, which is then its vote.
+fn is_overruled(task: &Task, item: LocalId) -> bool {
+    let mut behind =
+        task.unit_of(item).into_iter().flat_map(|it| &it.items).skip_while(|it| **it != item);
+    behind.any(|it| {
+        matches!(&task.items[it].state, ItemState::Decided { decision: Some(word), .. } if crate::is_refusal(word))
+    })
 }
 
 /// True for a decision in a task that the file gives to the initiator, such as a new submit. `is_hers` says that the

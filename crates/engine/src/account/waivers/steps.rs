@@ -16,9 +16,7 @@ use crate::model;
 
 /// The guarding nodes behind a step, if the file reads or guards a result of that.
 pub(super) fn guards_resting_on(ctx: &Ctx<'_>, step: ElementIndex) -> Vec<ElementIndex> {
-    let results = results_of(ctx, step);
-    let is_used = || ctx.model.used_names().iter().any(|it| results.contains(*it));
-    if results.is_empty() || !is_used() || !calls::has_guards(ctx) {
+    if !has_used_results(ctx, step) || !calls::has_guards(ctx) {
         return Vec::new();
     }
     let guards = |it: &ElementIndex| {
@@ -28,6 +26,12 @@ pub(super) fn guards_resting_on(ctx: &Ctx<'_>, step: ElementIndex) -> Vec<Elemen
     let mut behind = still_to_come(ctx.model.definition(), &[Point::Out(step)]);
     behind.remove(&step);
     behind.into_iter().filter(guards).collect()
+}
+
+/// True if the file reads or guards something that a step may set.
+pub(crate) fn has_used_results(ctx: &Ctx<'_>, step: ElementIndex) -> bool {
+    let results = results_of(ctx, step);
+    !results.is_empty() && ctx.model.used_names().iter().any(|it| results.contains(*it))
 }
 
 /// All that a step may set, with what is made of that. A worker or a called process may set whatever the request

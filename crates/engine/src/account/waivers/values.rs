@@ -50,7 +50,16 @@ fn in_force(ctx: &Ctx<'_>, to: Option<LocalId>, places: &[Point]) -> Vec<Waiver>
     if waivers.is_empty() {
         return waivers;
     }
-    for spot in way::current(definition, state, to) {
+    let mut spots = way::current(definition, state, to);
+    // The flow may have come to a node in a branch beside, which does not lead here.
+    spots.extend(way::current(definition, state, None).into_iter().filter(|spot| {
+        let node = spot.visit(state).element;
+        let leads_here = |it| way::can_reach(definition, [Point::Out(node)], None).contains(it);
+        waivers.iter().any(|it| it.0 == node)
+            && to.is_some_and(|own| !state.is_of_another_run(spot.branch, own))
+            && !places.iter().any(leads_here)
+    }));
+    for spot in spots {
         let visit = spot.visit(state);
         waivers.retain(|&(node, at)| {
             let is_left_out = |choice: &Decision| {

@@ -135,7 +135,8 @@ fn before_undone_writes(
         let Some((_, before)) = change.before.iter().find(|it| &*it.0 == name) else { continue };
         let is_task = matches!(ctx.element(node).kind, ElementKind::UserTask(_));
         let may_be_result = change.writer.as_ref().is_none_or(|it| {
-            !it.is_hers && it.person.is_empty() != is_task && makes(ctx, node, name)
+            let is_request = it.is_submit || Some(&*it.person) == ctx.state().initiator();
+            !is_request && it.person.is_empty() != is_task && makes(ctx, node, name)
         });
         let is_undone =
             may_be_result && !standing.iter().any(|it| has_written(ctx, it, (at, change), name));

@@ -128,6 +128,14 @@ impl Instance {
         added.filter(move |it| self.is_same_task(it.0, site)).map(|(site, it)| (site.0, it))
     }
 
+    /// The approvers who were added to any task of a node, open or not.
+    pub(crate) fn ever_added_at(&self, node: ElementIndex) -> impl Iterator<Item = AddedApprover> {
+        let tasks = self.activities.keys().filter_map(|it| self.task(*it));
+        let open = tasks.flat_map(|it| it.items.keys()).filter_map(|it| self.added_approver(*it));
+        let earlier = self.people().into_iter().flat_map(|it| &it.added).cloned();
+        earlier.chain(open).filter(move |(site, _)| site.1 == node).map(|it| it.1)
+    }
+
     /// When an administrator removed approvers from the people that a node has now.
     pub(crate) fn removals_at(&self, site: Site) -> impl Iterator<Item = u64> {
         let removals = self.people().into_iter().flat_map(|it| &it.removals);
@@ -209,11 +217,14 @@ impl Instance {
         }
     }
 
-    /// A task ends.
+    /// A task ends. Those who were added to a temporary step belong to its node, unless they have approved before it.
     pub(super) fn enter_added(&mut self, id: LocalId) {
         let Some(task) = self.task(id) else { return };
         let items = task.units.iter().flat_map(|unit| &unit.items);
-        let added: Vec<_> = items.filter_map(|item| self.added_approver(*item)).collect();
+        let is_before = matches!(task.origin, TaskOrigin::Inserted { step }
+            if self.inserted().get(&step).is_some_and(|it| it.before));
+        let added = items.filter_map(|item| self.added_approver(*item));
+        let added = Vec::from_iter(added.filter(|it| !is_before || it.1.approved_at.is_none()));
         if !added.is_empty() {
             self.account.seldom().people.added.extend(added);
         }

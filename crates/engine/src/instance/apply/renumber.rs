@@ -31,6 +31,10 @@ impl Instance {
         self.migrated_at = self.revision;
     }
 
+    pub(crate) fn was_migrated(&self) -> bool {
+        !self.earlier_versions.is_empty()
+    }
+
     /// True for a visit whose work was done under an earlier version.
     pub(crate) fn is_of_earlier_version(&self, visit: &Visit) -> bool {
         visit.gave < self.migrated_at

@@ -1,8 +1,8 @@
 //! Work that has failed gets the inputs of the new version. Often they are why it is migrated.
 
-use bpmn::{Element, MappingSource, Repeat};
+use bpmn::Repeat;
 
-use super::waits::{Versions, written};
+use super::waits::{Versions, words};
 use crate::ctx::Ctx;
 use crate::element::io_mapping;
 use crate::{ActivityState, Instance, LocalsSet, Stage};
@@ -21,7 +21,7 @@ impl Versions<'_> {
             let Some(element) = self.indexes.element(activity.element) else { continue };
             let (old, new) =
                 (self.old.definition().element(activity.element), ctx.element(element));
-            if !begins_again || inputs(old) == inputs(new) {
+            if !begins_again || words(&old.extras().inputs) == words(&new.extras().inputs) {
                 continue;
             }
             let branch = activity.branch;
@@ -44,22 +44,5 @@ impl Versions<'_> {
                 .map_err(|why| format!("the new inputs of {} fail: {why}", new.id))?;
         }
         Ok(())
-    }
-}
-
-/// The inputs of an element, in words that two versions can compare.
-fn inputs(element: &Element) -> Vec<(&[String], String)> {
-    element.extras().inputs.iter().map(|it| (&it.target[..], words(&it.source))).collect()
-}
-
-fn words(source: &MappingSource) -> String {
-    match source {
-        MappingSource::Text(text) => {
-            format!("{:?} {}", std::mem::discriminant(text), written(text))
-        }
-        MappingSource::List(all) => format!("{:?}", Vec::from_iter(all.iter().map(words))),
-        MappingSource::Map(all) => {
-            format!("{:?}", Vec::from_iter(all.iter().map(|(name, it)| (written(name), words(it)))))
-        }
     }
 }

@@ -2,18 +2,19 @@
 //!
 //! The step has two halves. Under the old version, waits that no longer fit are closed, and the instance
 //! gets the new indexes. Under the new version, what is missing is opened. The result is tried out before
-//! it is accepted.
+//! it is accepted, and held against the way ahead in the old version.
 
 mod inputs;
 mod mapping;
+mod objections;
 mod waits;
 mod waived;
 
 use bpmn::{ElementKind, OnReject};
 
 pub use self::mapping::Migration;
+use self::objections::Objections;
 use self::waits::Versions;
-use self::waived::Waivers;
 use super::dispatch;
 use crate::approval::vote;
 use crate::ctx::{Ctx, OnFailure};
@@ -23,8 +24,8 @@ use crate::instance::OUTCOME_VARIABLES;
 use crate::flow::join;
 use crate::step::{Stepper, effects};
 use crate::{
-    ActOnInstance, ActivityState, DefinitionRef, Instance, InstanceMigrated, Measure, Model, Place,
-    Rejection, Step, WayStop, is_refusal,
+    ActOnInstance, ActivityState, DefinitionRef, Instance, InstanceMigrated, Measure, Millis,
+    Model, Place, Rejection, Step, Way, WayStop, is_refusal,
 };
 
 fn refusal(reason: String) -> Rejection {
@@ -48,7 +49,9 @@ pub(crate) fn step(
     let indexes = migration.indexes(ctx.model.definition(), model.definition()).map_err(refusal)?;
     let versions = Versions { old: ctx.model, new: &model, indexes: &indexes };
     check_votes(&versions, before).map_err(refusal)?;
+    crate::account::rules::migration::check(&ctx, &model, &indexes).map_err(refusal)?;
     let left_behind = crate::account::interrupted::left_behind::nodes(&ctx);
+    let objections = Objections::of(&ctx);
     let closed = versions.close(&mut ctx).map_err(refusal)?;
     crate::back::effects::migration::check(&mut ctx, before, &model, &indexes).map_err(refusal)?;
     if before.suspension().is_some() && !closed.is_empty() {
@@ -60,31 +63,51 @@ pub(crate) fn step(
     check_nodes(&versions, ctx.state(), version).map_err(refusal)?;
     check_calls(&versions, ctx.state()).map_err(refusal)?;
     let (by, reason) = (act.operator.user.clone(), act.reason.clone());
-    let Waivers { dropped, passed, left_behind } = versions.waivers(before, &left_behind);
+    let dropped = versions.dropped(before);
+    let named = dropped.iter().filter_map(|it| indexes.element(it.node())).collect();
     waived::tell(&mut ctx, &by, dropped);
     ctx.emit(InstanceMigrated { version, indexes: indexes.clone(), by: by.clone(), reason });
-    waived::tell(&mut ctx, &by, passed);
     check_decisions(before, ctx.state()).map_err(refusal)?;
 
     let kept_timers = versions.kept_timers(before, ctx.state());
     let second = stepper.run(&model, ctx.state(), &|ctx| {
         ctx.kept_timers = kept_timers.clone();
         ctx.on_failure = OnFailure::Incident;
-        let lost = waived::no_longer_left_behind(ctx, &left_behind);
-        waived::tell(ctx, &by, lost);
+        waived::tell(ctx, &by, versions.passed(ctx, before, &left_behind));
         crate::data::fields::calculate::renew(ctx);
         versions.renew_inputs(ctx, before).map_err(refusal)?;
         versions.open(ctx, &closed);
         description::renew(ctx);
         Ok(())
     })?;
-    check_result(&ctx, before, &model, &second).map_err(refusal)?;
+    check_result(&model, &second).map_err(refusal)?;
+    let ahead =
+        |model, state| crate::ahead(model, ctx.library, state, None, ctx.now, ctx.limits).ok();
+    let ways = [ahead(ctx.model, before), ahead(&model, &second.after)];
+    let ways = ways.each_ref().map(Option::as_ref);
+    check_joins(&versions, ways).map_err(refusal)?;
+    objections.check(&versions, before, ways).map_err(refusal)?;
+    let lost = versions.lost_ahead([before, &second.after], ways, &named);
+    let mut later = vec![second];
+    if !lost.is_empty() {
+        later.push(stepper.run(&model, &later[0].after, &|ctx| {
+            waived::tell(ctx, &by, lost.clone());
+            Ok(())
+        })?);
+    }
     let now = ctx.now;
-    let mut both = ctx.into_step(before, Vec::new());
-    both.events.extend(second.events);
-    both.warnings.extend(second.warnings);
-    both.effects = effects(&both.events, &second.after, now);
-    Ok(Step { bytes: both.bytes + second.bytes, after: second.after, ..both })
+    Ok(joined(ctx.into_step(before, Vec::new()), later, now))
+}
+
+/// One step of several that follow each other.
+fn joined(mut whole: Step, later: Vec<Step>, now: Millis) -> Step {
+    for part in later {
+        whole.events.extend(part.events);
+        whole.warnings.extend(part.warnings);
+        whole.bytes += part.bytes;
+        whole.after = part.after;
+    }
+    Step { effects: effects(&whole.events, &whole.after, now), ..whole }
 }
 
 /// The new version must have all that the instance needs.
@@ -201,13 +224,8 @@ before.decision_of(*id).is_some_and(crate::is_refusal) != after.decision_of(*id)
     if is_changed { Err(why.to_owned()) } else { Ok(()) }
 }
 
-/// The migrated instance must be sound, and must not run into a join that nothing else reaches.
-fn check_result(
-    ctx: &Ctx<'_>,
-    before: &Instance,
-    model: &Model,
-    step: &Step,
-) -> Result<(), String> {
+/// The migrated instance must be sound.
+fn check_result(model: &Model, step: &Step) -> Result<(), String> {
     if step.awaits.is_some() {
         return Err("the instance would move on at once, which a pre-event has to allow".to_owned());
     }
@@ -223,16 +241,20 @@ fn check_result(
             new.message
         ));
     }
-    let hangs_at = |model: &Model, state: &Instance| {
-        let stops = crate::ahead(model, ctx.library, state, None, ctx.now, ctx.limits).ok()?.stops;
-        let definition = model.definition();
+    Ok(())
+}
+
+/// It must not run into a join that nothing else reaches.
+fn check_joins(versions: &Versions<'_>, [old, new]: [Option<&Way>; 2]) -> Result<(), String> {
+    let hangs_at = |model: &Model, way: Option<&Way>| {
+        let (definition, stops) = (model.definition(), &way?.stops);
         let is_join = |it: &WayStop| {
             definition.find(&it.node).is_some_and(|it| join::is_join(definition.element(it)))
         };
         stops.first().filter(|_| stops.iter().all(is_join)).cloned()
     };
-    match hangs_at(model, &step.after) {
-        Some(stop) if hangs_at(ctx.model, before).is_none() => {
+    match hangs_at(versions.new, new) {
+        Some(stop) if hangs_at(versions.old, old).is_none() => {
             Err(format!("the instance would hang at {}: {}", stop.node, stop.reason))
         }
         _ => Ok(()),

@@ -265,11 +265,22 @@ fn does_the_work(state: &ActivityState) -> bool {
 }
 
 /// A text as it is written, without its place in the file.
-pub(super) fn written(text: &Text) -> &str {
+fn written(text: &Text) -> &str {
     match text {
         Text::Literal(text) => text,
         Text::Expression(it) => &it.source,
     }
+}
+
+/// A part of a file in words that two versions can compare: without the places of things.
+pub(super) fn words(part: &dyn std::fmt::Debug) -> String {
+    let mut text = format!("{part:?}");
+    for (opens, closes) in [("SourcePosition {", '}'), ("ElementIndex(", ')')] {
+        let mut pieces = text.split(opens);
+        let first = pieces.next().into_iter();
+        text = first.chain(pieces.map(|it| it.split_once(closes).map_or(it, |it| it.1))).collect();
+    }
+    text
 }
 
 /// What an element waits for, in words that two versions can compare.

@@ -1,8 +1,13 @@
 //! Names what a migration takes away from an instance: decisions that are forgotten, and people who
 //! are not asked.
 //!
-//! It follows the lines of both versions and evaluates nothing. So it names a task that only some
-//! values lead to, but none behind a line that the instance has decided against.
+//! It follows the lines of both versions. So it names a task that only some values lead to, but none behind a line
+//! that the instance has decided against, or would decide against with the same variables.
+
+pub(super) mod ahead;
+mod course;
+mod past;
+mod terms;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,29 +16,25 @@ use bpmn::{Definition, ElementIndex, ElementKind, FlowIndex};
 
 use super::waits::Versions;
 use crate::account::interrupted::left_behind;
+use crate::account::{choices, waivers};
 use crate::ctx::{Ctx, Warning};
 use crate::event::{Automatic, DebtKind, DebtsWaived, Waived};
 use crate::flow::reach;
-use crate::{Instance, Transition, Visit, is_refusal, model};
+use crate::{Instance, Transition, Visit, is_refusal};
 
 const WAIVED: &str = "WAIVED";
 
 type Nodes = BTreeSet<ElementIndex>;
 
-/// What a migration waives.
-pub(super) struct Waivers {
-    /// At nodes of the old version.
-    pub(super) dropped: Vec<Waiver>,
-    /// At nodes of the new version.
-    pub(super) passed: Vec<Waiver>,
-    /// The guards of the new version that the flow has gone on without. See [`no_longer_left_behind`].
-    pub(super) left_behind: Nodes,
-}
-
 /// One debt, as the trace and the plan name it.
+#[derive(Clone)]
 pub(super) struct Waiver(Waived, Warning);
 
 impl Waiver {
+    pub(super) fn node(&self) -> ElementIndex {
+        self.0.element
+    }
+
     /// `told` gives the message for the id of the node.
     fn of(
         file: &Definition,
@@ -55,37 +56,71 @@ pub(super) fn tell(ctx: &mut Ctx<'_>, by: &str, waivers: Vec<Waiver>) {
     }
 }
 
-/// The waivers for those of these guards of which the new version does not show that they were left behind.
-pub(super) fn no_longer_left_behind(ctx: &Ctx<'_>, guards: &Nodes) -> Vec<Waiver> {
-    let (file, still) = (ctx.model.definition(), left_behind::nodes(ctx));
-    guards.difference(&still).map(|it| out_of_reach(file, *it)).collect()
+/// The nodes whose new lines read only what the old ones have read, and choose as those did.
+fn choosing_as_before(ctx: &Ctx<'_>) -> Nodes {
+    let (mut same, mut other) = (Nodes::new(), Nodes::new());
+    for (branch, visit) in ctx.state().visits_that_stand() {
+        let Some(choice) = &visit.decision else { continue };
+        let is_same = choices::read_at(ctx, visit.element).all(|it| choice.inputs.contains_key(it))
+            && !choices::would_differ(ctx, branch, visit);
+        if is_same { &mut same } else { &mut other }.insert(visit.element);
+    }
+    &same - &other
 }
 
-fn out_of_reach(file: &Definition, guard: ElementIndex) -> Waiver {
-    Waiver::of(file, (DebtKind::Decision, guard, 0), |id| {
-        format!(
-            "the new version lacks what has left out {id}, so a change can't lead there any more"
-        )
-    })
+/// Gives the message for the id of a node.
+type Told = fn(&str) -> String;
+
+fn not_asked(id: &str) -> String {
+    format!("the instance has passed the place of {id}, which is not asked")
+}
+
+fn not_done(id: &str) -> String {
+    format!(
+        "the instance has passed the place of {id}, which is not carried out, even after a change"
+    )
+}
+
+fn out_of_reach(id: &str) -> String {
+    format!("the new version lacks what has left out {id}, so a change can't lead there any more")
+}
+
+fn off_the_way(id: &str) -> String {
+    format!(
+        "the new version has another way up to here, so a change or a return may not lead to {id} any more"
+    )
 }
 
 impl Versions<'_> {
-    /// Finds them. `state` is the instance before the migration, which has left these nodes behind.
-    pub(super) fn waivers(&self, state: &Instance, left_behind: &Nodes) -> Waivers {
+    /// Where an instance is in the old version and in the new one. The nodes in `same` choose as they did.
+    fn positions(&self, state: &Instance, same: &Nodes) -> (Position, Position) {
         let (old, new) = (self.old.definition(), self.new.definition());
-        let mapped = |all: &Nodes| all.iter().filter_map(|it| self.indexes.element(*it)).collect();
+        let closed = |visit: &Visit| match self.indexes.element(visit.element) {
+            Some(node) if same.contains(&node) => {
+                let taken = visit.decision.iter().flat_map(|it| &it.flows);
+                let taken = Vec::from_iter(taken.filter_map(|it| self.indexes.flow(*it)));
+                new.element(node)
+                    .outgoing
+                    .iter()
+                    .copied()
+                    .filter(|it| !taken.contains(it))
+                    .collect()
+            }
+            _ => not_taken(old, visit).into_iter().flat_map(|it| self.lines_for(it)).collect(),
+        };
         let before = Position::of(old, state, Some, |visit| not_taken(old, visit));
-        let after = Position::of(
-            new,
-            state,
-            |it| self.indexes.element(it),
-            |visit| not_taken(old, visit).into_iter().flat_map(|it| self.lines_for(it)).collect(),
-        );
+        (before, Position::of(new, state, |it| self.indexes.element(it), closed))
+    }
+
+    /// The waivers at nodes of the old version. `state` is the instance before the migration.
+    pub(super) fn dropped(&self, state: &Instance) -> Vec<Waiver> {
+        let (old, (before, after)) = (self.old.definition(), self.positions(state, &Nodes::new()));
         let is_dropped = |it: &ElementIndex| {
             before.ahead.contains(it)
                 && self.indexes.element(*it).is_none_or(|new| !after.ahead.contains(&new))
         };
         let mut dropped = self.forgotten(state);
+        dropped.extend(self.without_terms(state));
         for node in before.ahead.iter().filter(|it| is_task(old, **it) && is_dropped(it)) {
             let told = |id: &str| format!("{id} was still to come, and is not asked any more");
             dropped.push(Waiver::of(old, (DebtKind::Decision, *node, 0), told));
@@ -96,18 +131,45 @@ impl Versions<'_> {
                 |id: &str| format!("the temporary step of {users} at {id} is not reached any more");
             dropped.push(Waiver::of(old, (DebtKind::Step, step.element, key.0.into()), told));
         }
+        dropped
+    }
+
+    /// The waivers at nodes of the new version, which `ctx` has. The flow had gone on without `left_behind`.
+    pub(super) fn passed(
+        &self,
+        ctx: &Ctx<'_>,
+        state: &Instance,
+        left_behind: &Nodes,
+    ) -> Vec<Waiver> {
+        let (new, (before, after)) =
+            (self.new.definition(), self.positions(state, &choosing_as_before(ctx)));
+        let mapped = |all: &Nodes| all.iter().filter_map(|it| self.indexes.element(*it)).collect();
         let (passed, ahead): (Nodes, Nodes) = (mapped(&before.passed), mapped(&before.ahead));
         let is_new = |it: &&ElementIndex| !passed.contains(it) && !ahead.contains(it);
-        let told =
-            |id: &str| format!("the instance has passed the place of {id}, which is not asked");
-        let passed = after.passed.iter().filter(|it| is_task(new, **it)).filter(is_new);
-        let passed: Nodes = passed.copied().collect();
-        let unfollowed = &(&self.unfollowed(state) - &after.ahead) - &passed;
-        let left_behind = &(&self.unasked_guards(state, left_behind) - &after.ahead) - &passed;
-        let left_behind = &left_behind - &unfollowed;
-        let passed = passed.iter().map(|it| Waiver::of(new, (DebtKind::Decision, *it, 0), told));
-        let passed = passed.chain(unfollowed.iter().map(|it| out_of_reach(new, *it))).collect();
-        Waivers { dropped, passed, left_behind }
+        let is_check = |it| waivers::has_used_results(ctx, it) || past::is_limit(ctx, it);
+        let passed = after
+            .passed
+            .iter()
+            .filter(is_new)
+            .copied()
+            .filter(|it| is_task(new, *it) || is_check(*it));
+        let passed = passed.chain(self.with_new_results(state));
+        let no_longer_behind = &self.unasked_guards(state, left_behind) - &left_behind::nodes(ctx);
+        let passed =
+            passed.map(|it| (it, if is_task(new, it) { not_asked as Told } else { not_done }));
+        let left_out = self.unfollowed(state).into_iter().chain(no_longer_behind);
+        let left_out = left_out.map(|it| (it, out_of_reach as Told));
+        let moved = self.on_another_way(state).into_iter().map(|it| (it, off_the_way as Told));
+        let mut named = after.ahead;
+        let all = passed.chain(left_out).chain(moved).filter(|it| named.insert(it.0));
+        let mut all = Vec::from_iter(
+            all.map(|(node, told)| Waiver::of(new, (DebtKind::Decision, node, 0), told)),
+        );
+        let named: Nodes = all.iter().map(Waiver::node).collect();
+        all.extend(
+            self.with_other_terms(state).into_iter().filter(|it| !named.contains(&it.node())),
+        );
+        all
     }
 
     /// The guarding nodes of the new version that nobody was asked at, behind a result or a choice that it lacks.
@@ -116,16 +178,12 @@ impl Versions<'_> {
         let is_lost = |visit: &&Visit| {
             let was_skipped =
                 visit.done.as_ref().is_some_and(|it| it.automatic == Some(Automatic::Skipped));
-            let source = old.element(visit.element);
             match self.pair(visit.element).map(|it| &it.1.kind) {
                 Some(ElementKind::UserTask(task)) => {
                     was_skipped && task.rules().auto_skip.is_none()
                 }
                 Some(_) => false,
-                None => {
-                    visit.decision.is_some()
-                        || model::results(source).any(|it| self.old.used_names().contains(it))
-                }
+                None => visit.decision.is_some() || past::computes(self.old, visit.element),
             }
         };
         let lost = visits.iter().map(|it| it.1).filter(is_lost).map(|it| it.element).collect();
@@ -139,11 +197,8 @@ impl Versions<'_> {
         let asked = asked
             .filter(|it| (it.done.is_some() && !it.decided.is_empty()) || !it.called.is_empty());
         let unasked = nodes - &asked.map(|it| it.element).collect();
-        let guards = |it: &ElementIndex| match &new.element(*it).kind {
-            ElementKind::UserTask(task) => !task.rules().guarded.is_empty(),
-            kind => matches!(kind, ElementKind::CallActivity(_)),
-        };
-        unasked.into_iter().filter_map(|it| self.indexes.element(it)).filter(guards).collect()
+        let unasked = unasked.into_iter().filter_map(|it| self.indexes.element(it));
+        unasked.filter(|it| is_guard(new, *it)).collect()
     }
 
     /// Decisions that stand at nodes which the new version lacks.
@@ -258,7 +313,19 @@ fn not_taken(file: &Definition, visit: &Visit) -> Vec<FlowIndex> {
     all.filter(|it| !decision.flows.contains(it)).collect()
 }
 
+/// True for a task that guards something, and for a call, whose process may.
+fn is_guard(file: &Definition, node: ElementIndex) -> bool {
+    match &file.element(node).kind {
+        ElementKind::UserTask(task) => !task.rules().guarded.is_empty(),
+        kind => matches!(kind, ElementKind::CallActivity(_)),
+    }
+}
+
 /// True for a node where people decide, here or in a called process.
 fn is_task(file: &Definition, node: ElementIndex) -> bool {
     matches!(file.element(node).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+}
+
+fn all(file: &Definition) -> impl Iterator<Item = ElementIndex> {
+    (0u32..).map(ElementIndex).take(file.elements.len())
 }

@@ -114,6 +114,12 @@ impl History {
                 .is_some_and(|count| self.records[count..].iter().all(|it| it.is_undone))
     }
 
+    /// True if it was waived, and has at most been opened since.
+    pub(super) fn is_waived_or_open_again(&self) -> bool {
+        let is_open = |it: &Record| it.is_undone || it.passing.is_none();
+        self.waived_after.is_some_and(|count| self.records[count..].iter().all(is_open))
+    }
+
     pub(super) fn is_left_behind(&self) -> bool {
         self.is_left_behind
     }

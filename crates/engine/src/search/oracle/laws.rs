@@ -222,7 +222,8 @@ impl<'a> Case<'a> {
         if !is_asked || skip.is_some_and(|it| self.file.holds(it, scope)) {
             return Ok(());
         }
-        if history.is_waived() {
+        // In a split flow, one part may open a node that was waived for the other.
+        if history.is_waived() || (self.memory.is_split && history.is_waived_or_open_again()) {
             return self.judge_waiver(node, history);
         }
         match if self.memory.is_split { history.last_passing() } else { history.standing() } {
@@ -284,7 +285,7 @@ impl<'a> Case<'a> {
     /// names now.
     fn count(&self, ballot: &Ballot, mut named: Vec<String>) -> Result<(), Breach> {
         let (rules, node) = (self.file.rules(ballot.node), &self.memory.nodes[&ballot.node]);
-        named.retain(|user| !node.removed.contains(user));
+        named.retain(|user| !node.removed.contains(user) && !ballot.removed.contains(user));
         let is_vote = matches!(rules.mode, Mode::Vote { .. });
         let (mut missing, mut doubt) = (named.clone(), None);
         for unit in &ballot.units {

@@ -31,6 +31,8 @@ pub(super) struct Ballot {
     pub(super) seats: BTreeMap<LocalId, Seat>,
     /// The seats that share a vote.
     pub(super) units: Vec<Vec<LocalId>>,
+    /// The participants whom an administrator has taken out of it. Another task of the node may ask them.
+    pub(super) removed: Vec<String>,
 }
 
 #[derive(Clone, Serialize)]
@@ -70,7 +72,8 @@ impl Memory {
             let keeps_people = is_back && !named.iter().all(sits);
             self.node(node).history.open((!keeps_people).then_some(now));
         }
-        self.tasks.insert(opened.task, Ballot { node, visit, step, seats, units });
+        self.tasks
+            .insert(opened.task, Ballot { node, visit, step, seats, units, removed: Vec::new() });
         self.add_seats(opened.task, &opened.items, &opened.units);
     }
 
@@ -139,8 +142,12 @@ impl Memory {
                 let node = self.node(node);
                 let whom = node.stands_for.iter().filter(|(who, _)| *who == seat.owner);
                 let whom = whom.map(|it| &it.1).chain([&seat.owner]).filter(|_| is_named);
-                node.removed.extend(whom.cloned().collect::<Vec<_>>());
-                self.tasks.entry(task).and_modify(|ballot| drop(ballot.seats.remove(&it.item)));
+                let whom = Vec::from_iter(whom.cloned());
+                node.removed.extend(whom.clone());
+                self.tasks.entry(task).and_modify(|ballot| {
+                    ballot.seats.remove(&it.item);
+                    ballot.removed.extend(whom);
+                });
                 return;
             }
             _ => {}
@@ -230,7 +237,14 @@ impl Memory {
         };
         let seats: BTreeMap<_, _> = (1..).map(LocalId).zip(people.into_iter().map(seat)).collect();
         let units = seats.keys().map(|id| vec![*id]).collect();
-        Ballot { node, visit: self.nodes[&node].history.visits(), step: None, seats, units }
+        Ballot {
+            node,
+            visit: self.nodes[&node].history.visits(),
+            step: None,
+            seats,
+            units,
+            removed: Vec::new(),
+        }
     }
 
     /// The vote that a rule of the file counts for a person who is not asked.

@@ -27,8 +27,8 @@ const MOVES_MAX: usize = 30;
 const STEPS_MAX: usize = 1_000;
 
 /// Nodes and a line that are never reached, and give all others another index.
-const NEVER: &str = r#"<subProcess id="never0" triggeredByEvent="true"><startEvent id="never1">
-    <errorEventDefinition errorRef="never"/></startEvent><endEvent id="never2" quorate:outcome="never"/>
+const NEVER: &str = r#"<subProcess id="never0" triggeredByEvent="true"><startEvent id="never1" isInterrupting="false">
+    <escalationEventDefinition escalationRef="never"/></startEvent><endEvent id="never2" quorate:outcome="never"/>
     <sequenceFlow id="never3" sourceRef="never1" targetRef="never2"/></subProcess>"#;
 
 /// A process on its way.
@@ -128,7 +128,7 @@ impl Walk {
         if is_shifted {
             let process = xml.find("<process").expect("a process");
             xml.insert_str(process + xml[process..].find('>').expect("its tag ends") + 1, NEVER);
-            xml.insert_str(process, r#"<error id="never" errorCode="never"/>"#);
+            xml.insert_str(process, r#"<escalation id="never" escalationCode="never"/>"#);
         }
         let mut definition = crate::support::model_of_file(&xml).definition().clone();
         for (at, element) in (0..).zip(definition.elements.iter_mut().rev()) {

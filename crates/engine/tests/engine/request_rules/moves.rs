@@ -88,6 +88,45 @@ fn a_migration_does_not_free_a_payment_under_another_id() {
 }
 
 #[test]
+fn an_instance_stays_if_the_new_version_would_hide_something_from_a_rule() {
+    let why_it_stays = |old: &str, new: &str, mapping: &[(&str, &str)]| {
+        let mut driver = started(old);
+        driver.library.next = Some(model(new));
+        let mapping = mapping.iter().map(|it| (it.0.to_owned(), it.1.to_owned())).collect();
+        let migration = engine::InstanceAction::Migrate(engine::Migration { version: 2, mapping });
+        driver.govern(migration).err().map(|it| it.to_string()).unwrap_or_default()
+    };
+    let file = |rule: &str, id: &str, step: &str| {
+        format!("{rule}\nstart s -> z\nuser z who=zed +guarded=amount -> {id}\n{step} -> e\nend e")
+    };
+    let named = file(&format!("{CFO} payments=pay"), "pay", "user pay who=cas");
+    let marked = file(CFO, "pay", "job pay pays=true");
+    for (old, step, is_mapped) in [
+        (&named, "user other who=cas", true),
+        (&named, "user other who=cas", false),
+        (&marked, "job other pays=false", true),
+        (&marked, "job other pays=false", false),
+    ] {
+        let mapping = if is_mapped { &[("pay", "other")][..] } else { &[] };
+        let why = why_it_stays(old, &file("", "other", step), mapping);
+        assert!(why.contains("pay waits for the rule cfo"), "{step}: {why}");
+        let step = step.replace(" pays=false", "") + " pays=true";
+        assert_eq!(why_it_stays(old, &file("", "other", &step), mapping), "", "{step}");
+    }
+    let renamed = file("", "pay", "job pay pays=true").replace("amount", "total");
+    assert!(why_it_stays(&marked, &renamed, &[]).contains("the rule cfo reads amount"));
+}
+
+#[test]
+fn a_first_rule_does_not_come_while_a_call_runs() {
+    let caller = "start s -> c\ncall c of=child -> z\nuser z who=zed +guarded=amount -> e\nend e";
+    let mut family = crate::one_account::Family::start(caller, "start s -> x\nuser x -> e\nend e");
+    let refused =
+        family.members[0].migrate(model(&format!("{CFO}\n{caller}"))).expect_err("it stays");
+    assert!(refused.to_string().contains("a running call would not know"), "{refused}");
+}
+
+#[test]
 fn the_incident_names_only_the_rules_that_still_stop_the_request() {
     let mut driver =
         started(&format!("{CFO}\nrule id=two kind=different_people\nstart s -> pay\n{PAY}"));

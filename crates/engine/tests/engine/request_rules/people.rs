@@ -33,6 +33,20 @@ fn only_a_decision_of_a_person_approves() {
 }
 
 #[test]
+fn a_submit_of_the_initiator_is_no_approval() {
+    let stopped = "pay: two broken +zed";
+    cases(
+        &one_task("rule id=two kind=different_people", "users=ines,ann"),
+        &[
+            ("complete a user=ines; complete z user=zed", stopped),
+            ("complete a user=ines decision=submit; complete z user=zed", stopped),
+            ("complete a user=ines decision=approve; complete z user=zed", "pay"),
+            ("complete a user=ann; complete z user=zed", "pay"),
+        ],
+    );
+}
+
+#[test]
 fn an_approval_is_for_the_values_and_the_roles_of_its_time() {
     cases(
         &one_task(CFO, "users=fay,ann"),
@@ -205,4 +219,41 @@ fn an_expression_that_falls_back_on_the_initiator_makes_her_an_approver() {
         &one_task("rule id=own kind=not_initiator", task),
         &[("complete a user=ines; complete z user=zed", "pay: own broken +zed -ines")],
     );
+}
+
+#[test]
+fn an_earlier_approval_does_not_count_as_a_payment() {
+    let file =
+        "start s -> a\nuser a who=ann -> t\nuser t who=ann +dedupe=adjacent pays=true -> e\nend e";
+    assert_eq!(run(&mut started(file), "complete a user=ann"), "t");
+}
+
+#[test]
+fn a_reminder_that_is_ticked_off_is_no_approval() {
+    let reminder =
+        "boundary t on=a duration=PT1H keep -> r\nuser r who=fay -> z\nend z outcome=reminded";
+    let mut driver = started(&format!(
+        "{CFO}\nstart s -> a\nuser a who=ann -> pay\n{reminder}\n{PAY} outcome=paid"
+    ));
+    let place =
+        run(&mut driver, "wait 3600000; complete r user=fay decision=done; complete a user=ann");
+    assert!(place.starts_with("pay: cfo"), "{place}");
+}
+
+#[test]
+fn a_vote_that_an_added_approver_has_turned_into_a_reject_is_no_approval() {
+    let file =
+        format!("{CFO}\nstart s -> a\nuser a who=fay,ann,bob +mode=vote +passAt=2 -> pay\n{PAY}");
+    for (word, is_paid) in [("reject", false), ("approve", true)] {
+        let added = format!(
+            "add a user=fay who=zed at=after; complete a user=fay; complete a user=zed decision={word}"
+        );
+        let others = if is_paid {
+            "complete a user=ann"
+        } else {
+            "complete a user=ann; complete a user=bob"
+        };
+        let place = run(&mut started(&file), &format!("{added}; {others}"));
+        assert!(if is_paid { place == "pay" } else { place.starts_with("pay: cfo") }, "{place}");
+    }
 }

@@ -187,13 +187,6 @@ const SPLIT: &str = "start by=ines $amount=100
     reroute to=a from=b siblings=keep user=root groups=admin reason=search";
 
 #[test]
-fn a_part_that_does_not_wait_for_a_node_does_not_wait_for_its_step() {
-    let acts =
-        "insert before=b who=cy user=ann reason=search\ncomplete a user=ann decision=approve";
-    leads_to(&["s", "pay"], "fork, guarded", &format!("{SPLIT}\n{acts}"));
-}
-
-#[test]
 fn a_part_may_stop_for_its_waiver_while_the_other_comes_to_the_node() {
     let acts = "correct pay $amount=900 user=root groups=admin reason=search\ncomplete s user=ines $amount=100";
     leads_to(&["a", "pay"], "fork, guarded", &format!("{SPLIT}\n{acts}"));
@@ -254,4 +247,113 @@ fn a_late_approval_in_a_waived_call_stops_nothing() {
          [2] complete b user=bob decision=approve
          complete-job pay",
     );
+}
+
+/// The token of `b` was moved to `a`, and the initiator has the request from one of the two tasks there.
+fn returned_without_b(item: &str) -> String {
+    format!(
+        "start by=ines $amount=100
+         reroute to=a from=b siblings=keep user=root groups=admin reason=search
+         return {item} user=ann to=initiator resubmit=replay siblings=keep"
+    )
+}
+
+#[test]
+fn no_step_is_inserted_in_a_branch_that_the_fork_will_not_open_again() {
+    let insert = "insert before=b who=cy user=ann reason=search";
+    for acts in [SPLIT, &returned_without_b("#12")] {
+        let replayed = replayed("fork, guarded", &format!("{acts}\n{insert}"));
+        assert!(matches!(replayed, Ok(Replayed::Refused(line, _)) if line == insert), "{acts}");
+    }
+}
+
+#[test]
+fn a_move_that_splits_the_flow_names_the_branch_that_the_fork_will_not_open_again() {
+    let acts = "reroute to=b from=a siblings=keep user=root groups=admin reason=search
+        complete s user=ines
+        complete a user=ann decision=approve";
+    leads_to(&["pay", "b"], "fork, guarded", &format!("{}\n{acts}", returned_without_b("#7")));
+}
+
+#[test]
+fn a_waiver_for_one_part_holds_while_the_other_has_the_task_open() {
+    leads_to(
+        &["b", "pay"],
+        "fork, guarded",
+        "start by=ines $amount=100
+         complete a user=ann decision=approve
+         return b user=bob to=initiator resubmit=replay siblings=keep
+         reroute to=b from=j siblings=keep $amount=900 user=root groups=admin reason=search
+         correct pay user=root groups=admin reason=search
+         complete s user=ines",
+    );
+}
+
+#[test]
+fn a_payment_waits_for_the_step_that_another_token_has_at_its_node() {
+    let acts = "start by=ines $amount=100
+        return a user=ann to=initiator resubmit=replay siblings=keep
+        insert before=a who=cy user=bob reason=search
+        reroute to=a from=b siblings=keep user=root groups=admin reason=search
+        complete s user=ines
+        complete #19 user=ann decision=approve";
+    leads_to(&["pay", "a"], "fork, guarded", acts);
+    leads_to(&[], "fork, guarded", &format!("{acts}\ncomplete a user=cy decision=reject"));
+}
+
+#[test]
+fn somebody_who_was_taken_out_of_one_task_may_be_asked_in_another_of_its_node() {
+    leads_to(
+        &["pay"],
+        "fork, guarded",
+        "start by=ines $amount=100
+         add a user=ann who=cy at=before
+         remove a user=root groups=admin who=ann
+         reroute to=a from=b siblings=keep user=root groups=admin reason=search
+         complete #13 user=ann decision=approve
+         complete a user=cy decision=approve",
+    );
+}
+
+#[test]
+fn a_decision_in_a_branch_that_has_joined_ends_the_waiver_of_its_node() {
+    leads_to(
+        &["a", "pay"],
+        "fork, guarded",
+        "start by=ines $amount=100
+         reroute to=a from=b siblings=keep user=root groups=admin reason=search
+         complete #12 user=ann decision=approve
+         reroute to=a from=j siblings=keep user=root groups=admin reason=search
+         return #15 user=ann to=initiator resubmit=replay siblings=keep
+         complete a user=ann decision=approve
+         complete-job pay
+         complete s user=ines $amount=900
+         complete #22 user=ann decision=approve
+         complete b user=bob decision=approve",
+    );
+}
+
+#[test]
+fn somebody_who_was_taken_out_is_asked_about_a_new_value_by_each_token() {
+    let acts = "start by=ines $amount=100
+        add a user=ann who=cy at=before
+        complete a user=cy decision=approve
+        remove a user=root groups=admin who=ann
+        reroute to=a from=b siblings=keep $amount=900 user=root groups=admin reason=search
+        complete #14 user=cy decision=approve
+        complete #13 user=ann decision=approve";
+    leads_to(&["pay"], "fork, guarded", &format!("{acts}\ncomplete a user=ann decision=approve"));
+}
+
+#[test]
+fn a_temporary_step_comes_again_if_the_value_that_it_has_brought_is_set_back() {
+    let acts = "start by=ines $amount=100
+        insert after=a who=cy user=root groups=admin reason=search
+        complete draft user=ines
+        complete a user=ann decision=reject
+        complete a user=cy decision=approve $amount=900
+        complete draft user=ines $amount=100
+        complete a user=ann decision=approve";
+    leads_to(&["a"], "loop, guarded", acts);
+    leads_to(&["pay"], "loop, guarded", &format!("{acts}\ncomplete a user=cy decision=approve"));
 }

@@ -22,6 +22,8 @@ pub struct Shelf {
     pub family: Vec<(Arc<engine::Model>, engine::Instance)>,
     /// The process `child`, also before it has an instance.
     pub child: Option<Arc<engine::Model>>,
+    /// The process `inner`, which that one may call.
+    pub inner: Option<Arc<engine::Model>>,
     /// The endpoints that bring notices, each with its channel.
     pub channels: Vec<(String, &'static str)>,
 }
@@ -80,7 +82,8 @@ impl Library for Shelf {
     fn model(&self, definition: &engine::DefinitionRef) -> Option<Arc<engine::Model>> {
         let member = self.family.iter().find(|(_, it)| it.definition() == definition);
         let child = self.child.clone().filter(|_| &*definition.key == "child");
-        member.map(|(model, _)| model.clone()).or(child).or(self.next.clone())
+        let inner = self.inner.clone().filter(|_| &*definition.key == "inner");
+        member.map(|(model, _)| model.clone()).or(child).or(inner).or(self.next.clone())
     }
 
     fn instance(&self, key: engine::Key) -> Option<engine::Instance> {

@@ -1,0 +1,71 @@
+//! A skip is no decision. An approval from an earlier round of that node still rests on its values.
+
+use std::sync::Arc;
+
+use expr::Value;
+
+use super::{refusals, rests};
+use crate::back::{Spot, rules_of};
+use crate::command::Variables;
+use crate::ctx::Ctx;
+use crate::data::evaluate::{self, DECISIONS};
+use crate::event::{Automatic, DebtKind};
+use crate::instance::{DECISION, Visit};
+use crate::key::LocalId;
+use crate::model;
+
+fn is_skip(visit: &Visit) -> bool {
+    visit.done.as_ref().is_some_and(|it| it.automatic == Some(Automatic::Skipped))
+}
+
+/// The approval that stands at the node of a skip, and its guarded variables that have changed since.
+fn earlier<'c>(
+    ctx: &'c Ctx<'_>,
+    branch: LocalId,
+    skip: &Visit,
+) -> Option<(&'c Visit, Vec<Arc<str>>)> {
+    let (state, node) = (ctx.state(), skip.element);
+    if !is_skip(skip) || skip.number < 2 {
+        return None;
+    }
+    let way = state.way().into_iter().filter(|it| !state.is_of_another_run(it.0, branch));
+    let visits = way.map(|(branch, index)| Spot { branch, index }.visit(state));
+    let decided = visits.filter(|it| it.element == node && it.done.is_some() && !is_skip(it));
+    let last = decided.max_by_key(|it| it.number).filter(|it| !refusals::is_refused(ctx, it))?;
+    let changed = rests::changed(state, branch, last.left, 0).into_iter().map(|it| it.name);
+    Some((last, changed.filter(|it| rests::guards(ctx, node, it)).collect()))
+}
+
+/// True for a skip of a node whose earlier approval was for other values.
+pub(super) fn has_lapsed(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    earlier(ctx, spot.branch, spot.visit(ctx.state())).is_some_and(|it| !it.1.is_empty())
+}
+
+/// The variables that outdate such an approval, unless a new request would skip the node too.
+pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, skip: &Visit) -> Vec<Arc<str>> {
+    let Some((approval, mut names)) = earlier(ctx, branch, skip) else { return Vec::new() };
+    let waived = ctx.state().account().waived_at(DebtKind::Value, skip.gave).unwrap_or(0);
+    names.retain(|it| ctx.state().changed_at(it) > waived);
+    if names.is_empty() || holds_for_new_request(ctx, branch, approval) {
+        Vec::new()
+    } else {
+        names
+    }
+}
+
+/// True if `autoSkip` would leave the node of an approval out for the present values of the request. Decisions do not
+/// count, and flags and counts are as they were before the approval.
+pub(crate) fn holds_for_new_request(ctx: &Ctx<'_>, branch: LocalId, approval: &Visit) -> bool {
+    let (state, node) = (ctx.state(), approval.element);
+    let Some(condition) = &rules_of(ctx, node).auto_skip else { return false };
+    let mut values = Variables::from([DECISION, DECISIONS].map(|it| (it.into(), Value::Null)));
+    let first_vote = approval.decided.iter().map(|it| it.revision).fold(approval.gave, u64::min);
+    for it in rests::changed(state, branch, first_vote.saturating_sub(1), 0) {
+        let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
+        let is_entered = it.is_by_initiator && !results.any(|result| *result == *it.name);
+        if !is_entered && !rests::guards_source_of(ctx, node, &it.name) {
+            values.insert(it.name.clone(), it.old().cloned().unwrap_or(Value::Null));
+        }
+    }
+    evaluate::value_with(ctx, branch, condition, &values) == Ok(Value::Bool(true))
+}

@@ -1,0 +1,120 @@
+//! A call that is undone and made again starts another instance. That owes what people had asked for in the
+//! earlier ones.
+
+use bpmn::ElementIndex;
+
+use crate::account::called;
+use crate::ctx::Ctx;
+use crate::event::{InsertedStep, StepInserted};
+use crate::instance::{Activity, AddedApprover, Doer, Instance, Transition};
+use crate::key::Key;
+
+/// The instances of the undone visits right before this call, newest first.
+#[derive(Default)]
+struct Earlier {
+    instances: Vec<Key>,
+    /// True if the caller has gone back by itself. That is no new round.
+    is_same_round: bool,
+}
+
+impl Earlier {
+    fn of(ctx: &Ctx<'_>) -> Option<Self> {
+        let parent = ctx.state().parent()?;
+        called::inside(ctx, parent.instance, |caller| {
+            let call = caller.state().activity(parent.call)?;
+            if call.visit > 1 {
+                Some(Self::of_call(caller.state(), call))
+            } else {
+                Self::of_callers(caller, call)
+            }
+        })?
+    }
+
+    /// The caller may itself have begun anew. Then its earlier instances have made the call.
+    fn of_callers(caller: &Ctx<'_>, call: &Activity) -> Option<Self> {
+        let Self { instances, is_same_round } = Self::of(caller)?;
+        let child = |there: &Ctx<'_>| {
+            let node = same_node(caller, call.element, there)?;
+            (1..=there.state().visits(node))
+                .rev()
+                .find_map(|it| child_of(there.state(), (node, it)))
+        };
+        let instances = instances.iter().filter_map(|it| called::inside(caller, *it, child)?);
+        Some(Self { instances: instances.collect(), is_same_round })
+    }
+
+    fn of_call(caller: &Instance, call: &Activity) -> Self {
+        let standing = caller.visits_that_stand();
+        let visits = (1..call.visit).rev().map(|number| (call.element, number));
+        let undone = visits
+            .take_while(|it| standing.iter().all(|(_, own)| (own.element, own.number) != *it));
+        let instances = undone.filter_map(|it| child_of(caller, it));
+        let is_same_round = caller.account().asked_again().any(|it| it == call.element);
+        Self { instances: instances.collect(), is_same_round }
+    }
+
+    /// Reads those of the same round, each at its node with the id of one here.
+    fn at<T>(
+        ctx: &Ctx<'_>,
+        node: ElementIndex,
+        read: impl Fn(&Ctx<'_>, ElementIndex) -> Option<T>,
+    ) -> Vec<T> {
+        let earlier = Self::of(ctx).filter(|it| it.is_same_round).unwrap_or_default();
+        let read = |there: &Ctx<'_>| read(there, same_node(ctx, node, there)?);
+        earlier.instances.iter().filter_map(|it| called::inside(ctx, *it, read)?).collect()
+    }
+}
+
+/// The instance that the visit of a call has started.
+fn child_of(caller: &Instance, visit: (ElementIndex, u32)) -> Option<Key> {
+    match &caller.effects().get(visit)?.work {
+        Doer::Call(_, children) => children.last().copied(),
+        _ => None,
+    }
+}
+
+/// A node in another instance of the same process, which may have another version.
+fn same_node(from: &Ctx<'_>, node: ElementIndex, to: &Ctx<'_>) -> Option<ElementIndex> {
+    let is_same = from.state().definition().key == to.state().definition().key;
+    to.model.definition().find(&from.element(node).id).filter(|_| is_same)
+}
+
+/// A called instance starts. It gets the temporary steps of the one before.
+pub(crate) fn take_over_steps(ctx: &mut Ctx<'_>) {
+    let of = |there: &Ctx<'_>| {
+        let taken = there.state().visits_that_stand().into_iter().flat_map(|it| &it.1.steps);
+        let steps = taken.map(|it| &it.1).chain(there.state().inserted().values());
+        let here = |it: &InsertedStep| {
+            Some(InsertedStep { element: same_node(there, it.element, ctx)?, ..it.clone() })
+        };
+        Vec::from_iter(steps.filter_map(here))
+    };
+    let steps = Earlier::of(ctx).and_then(|it| called::inside(ctx, *it.instances.first()?, of));
+    for inserted in steps.unwrap_or_default() {
+        if ctx.state().inserted().values().all(|it| *it != inserted) {
+            let step = ctx.next_id();
+            ctx.emit(StepInserted { step, inserted });
+        }
+    }
+}
+
+/// The added approvers for the first task of a node. The last instance that came there had them all.
+pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> {
+    if ctx.state().account().opening(node).is_some() {
+        return Vec::new();
+    }
+    let found = Earlier::at(ctx, node, |there, node| {
+        there.state().account().opening(node)?;
+        Some(Vec::from_iter(there.state().ever_added_at(node).filter(|it| !it.is_waived)))
+    });
+    found.into_iter().next().unwrap_or_default()
+}
+
+/// The decisions at a node, oldest first.
+pub(super) fn decisions_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
+    let found = Earlier::at(ctx, node, |there, node| {
+        let decisions = there.state().decisions().iter();
+        Some(Vec::from_iter(decisions.filter(|it| it.element == node).cloned()))
+    });
+    found.into_iter().rev().flatten().collect()
+}

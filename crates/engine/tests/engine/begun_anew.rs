@@ -1,0 +1,158 @@
+//! A task, a temporary step or a call that the engine begins anew keeps its added approvers, steps and objectors.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+use crate::support::model;
+
+/// Gus can change the amount while the call runs.
+const BESIDE: &str = "start s -> f\nand f -> g, c\nuser g who=gus -> j\nCALL\nflow c -> j
+    and j -> pay\njob pay pays=true -> e\nend e";
+const TWO_TASKS: &str =
+    "start s -> k\nuser k who=kim -> b\nuser b who=bob +guarded=amount -> e\nend e";
+const RAISES: &str = "complete g user=gus $amount=900";
+
+#[test]
+fn a_new_call_asks_the_added_approver_and_the_temporary_step() {
+    for asks in ["complete k user=kim; add b user=bob who=tom", "insert after=b who=tom user=kim"] {
+        let mut family = Family::start(BESIDE, TWO_TASKS);
+        family.child(asks);
+        family.caller(RAISES);
+        family.child("complete k user=kim; complete b user=bob");
+        assert_eq!((family.state(), family.members.len()), ("j, c".into(), 3), "{asks}");
+        family.child("complete b user=tom");
+        assert_eq!(family.state(), "pay", "{asks}");
+    }
+}
+
+#[test]
+fn a_new_round_of_a_call_has_its_steps_but_not_its_added_approvers() {
+    let caller = "start s -> d\nuser d who=dan -> c\nCALL\nflow c -> z\nuser z who=zed -> e\nend e";
+    for (asks, wanted) in [
+        ("complete k user=kim; add b user=bob who=tom", "z"),
+        ("insert after=b who=tom user=kim; complete k user=kim", "c"),
+    ] {
+        let mut family = Family::start(caller, TWO_TASKS);
+        family.caller("complete d user=dan");
+        family.child(&format!("{asks}; complete b user=bob; complete b user=tom"));
+        family.caller("return z user=zed to=d; complete d user=dan");
+        family.child("complete k user=kim; complete b user=bob");
+        assert_eq!(family.state(), wanted, "{asks}");
+    }
+}
+
+#[test]
+fn somebody_who_was_added_to_a_temporary_step_is_still_asked() {
+    let mut family = Family::start(TWO_TASKS, IDLE);
+    family.caller("insert after=b who=tom user=kim; complete k user=kim; complete b user=bob");
+    family.caller("add b user=tom who=xia; complete b user=tom $amount=900");
+    family.caller("complete b user=bob; complete b user=xia");
+    assert_eq!(family.state(), "b");
+    family.caller("complete b user=tom");
+    assert_eq!(family.state(), "completed e");
+}
+
+#[test]
+fn a_deadline_does_not_pass_over_a_reject_that_going_back_has_dropped() {
+    for (word, incidents) in [("reject", 1), ("approve", 0)] {
+        let decides = format!("complete b user=pia decision={word}");
+        let mut family = Family::start(
+            &format!("start s -> a\nuser a who=ann +guarded=amount -> b\n{WITH_DEADLINE}"),
+            IDLE,
+        );
+        family.caller(&format!("complete a user=ann; {decides}; set $amount=900"));
+        family.caller("complete a user=ann; wait 3600000");
+        assert_eq!(family.members[0].instance.incidents().len(), incidents, "{word}");
+
+        let mut family = Family::start(BESIDE, &format!("start s -> b\n{WITH_DEADLINE}"));
+        family.child(&decides);
+        family.caller(RAISES);
+        family.child("wait 3600000");
+        assert_eq!(family.members[2].instance.incidents().len(), incidents, "{word}");
+    }
+}
+
+const WITH_DEADLINE: &str =
+    "user b who=pia,quin +mode=all +waitAll=true +guarded=amount deadline=PT1H/pass -> e\nend e";
+
+#[test]
+fn a_lost_reject_outlasts_a_transfer_a_retract_and_a_second_call() {
+    let process = format!("start s -> a\nuser a who=ann +guarded=amount -> b\n{WITH_DEADLINE}");
+    for (acts, incidents) in [
+        ("transfer b user=pia to=tom", 1),
+        ("complete b user=pia; retract b user=pia", 1),
+        ("complete b user=pia", 0),
+    ] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller("complete a user=ann; complete b user=pia decision=reject; set $amount=900");
+        family.caller(&format!("complete a user=ann; {acts}; wait 3600000"));
+        assert_eq!(family.members[0].instance.incidents().len(), incidents, "{acts}");
+    }
+    let mut family = Family::start(BESIDE, &format!("start s -> b\n{WITH_DEADLINE}"));
+    family.child("complete b user=pia decision=reject");
+    family.caller(&format!("{RAISES}; set $amount=901"));
+    family.child("wait 3600000");
+    assert_eq!(family.members[3].instance.incidents().len(), 1);
+}
+
+#[test]
+fn an_added_approver_signs_in_the_new_call_too() {
+    let called = "start s -> b\nuser b who=bob +guarded=amount +signatureFor=approve -> e\nend e";
+    let mut family = Family::start(BESIDE, called);
+    family.child("add b user=bob who=tom");
+    family.caller(&format!("{RAISES}; set $amount=901"));
+    says(&family.child("complete b user=tom"), "SIGNATURE_REQUIRED");
+}
+
+#[test]
+fn a_change_does_not_make_an_objector_removable() {
+    let mut family = Family::start(&format!("start s -> b\n{WITH_DEADLINE}"), IDLE);
+    family.caller("add b user=pia who=tom; complete b user=tom decision=reject; set $amount=101");
+    says(&family.caller("remove b user=pia who=tom"), "SIGN_NOT_REMOVABLE");
+}
+
+#[test]
+fn going_back_does_not_drop_the_task_that_a_move_has_led_to() {
+    let process = "start s -> a\nuser a who=pia,quin +mode=all -> f\nand f -> b, c
+        user b who=bob +guarded=amount -> j\nuser c who=cy -> j\nand j -> pay\njob pay -> e\nend e";
+    let (mut family, admin) = (Family::start(process, IDLE), "user=root groups=admin reason=so");
+    family.member(0).may_stop = true;
+    family.caller(&format!("reroute to=b {admin}; complete b user=bob; reroute to=a {admin}"));
+    family.caller("complete a user=quin $amount=5000; complete b user=bob; complete c user=cy");
+    says(&family.state(), "going back has undone that");
+}
+
+#[test]
+fn they_are_kept_two_calls_deep() {
+    let called = "start s -> m\nuser m who=max -> c
+        <callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"inner\"/>\
+        </extensionElements></callActivity>\nflow c -> e\nend e";
+    let goes_in = "deploy inner=1; complete m user=max";
+    for asks in ["complete k user=kim; add b user=bob who=tom", "insert after=b who=tom user=kim"] {
+        let mut family = Family::start(BESIDE, called);
+        family.members[0].library.inner = Some(model(TWO_TASKS));
+        family.caller("deploy inner=1");
+        family.child(goes_in);
+        family.child(asks);
+        family.caller(RAISES);
+        family.child(goes_in);
+        family.child("complete k user=kim; complete b user=bob");
+        assert_eq!((family.state(), family.members.len()), ("j, c".into(), 5), "{asks}");
+        family.child("complete b user=tom");
+        assert_eq!(family.state(), "pay", "{asks}");
+    }
+}
+
+#[test]
+fn a_deadline_stops_if_a_reject_may_be_older_than_the_decisions_that_are_kept() {
+    let people = Vec::from_iter((0..21).map(|it| format!("p{it}")));
+    let first = format!("user a who={} +mode=all +guarded=amount -> b", people.join(","));
+    let approve =
+        Vec::from_iter(people.iter().map(|it| format!("complete a user={it}"))).join("; ");
+    for (word, incidents) in [("reject", 1), ("approve", 0)] {
+        let mut family = Family::start(&format!("start s -> a\n{first}\n{WITH_DEADLINE}"), IDLE);
+        family.caller(&format!("{approve}; complete b user=pia decision={word}; set $amount=900"));
+        family.caller(&format!("{approve}; wait 3600000"));
+        assert_eq!(family.members[0].instance.incidents().len(), incidents, "{word}");
+    }
+}
