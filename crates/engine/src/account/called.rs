@@ -256,7 +256,7 @@ pub(super) fn refuses(ctx: &Ctx<'_>) -> bool {
     is_rejected(ctx)
         || refusals::unsettled(ctx).iter().any(|it| !it.may_be_mended)
         || refused_ends::has_one(ctx)
-        || tasks.any(|(id, _)| is_refusal(&approval::if_silence_approves(ctx, *id)))
+        || tasks.any(|(id, _)| is_refusal(&approval::lost_refusals::word_of(ctx, *id)))
         || running(state).any(|it| inside(ctx, it, refuses) == Some(true))
 }
 

@@ -384,7 +384,7 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
     let refused = changed.iter().filter_map(|it| {
         let (node, why) = match out {
             Some(out) => (out.id.clone(), "a decision or a result in a calling process rests on it, and it would go out here; return to the approver to change it"),
-            None => (work_left_behind(ctx, it)?, "a decision or a result in a calling process rests on it, and this work has gone out since; return to the approver to change it"),
+            None => (work_left_behind(ctx, it)?, "a decision or a result in a calling process rests on it, and this work has gone out since, or is a call that has started; return to the approver to change it"),
         };
         Some((node, (it.name.to_string(), why)))
     });

@@ -7,20 +7,17 @@ pub(crate) mod left_behind;
 mod other_way;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 
 use super::way::is_decision;
 use super::words::{is_approval, is_yes};
 use super::{Entry, Point, called, calls, derived, has_effect, pays, refusals, waivers, way};
-use crate::REJECT;
-use crate::approval::{self, vote};
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::element::event_sub_process;
 use crate::event::{DebtKind, Done};
-use crate::instance::{Instance, ItemState, Visit};
+use crate::instance::{Instance, Visit};
 use crate::key::LocalId;
 
 /// What an event from outside has ended.
@@ -128,23 +125,6 @@ fn may_pay(element: &Element) -> bool {
 
 fn approves(element: &Element) -> bool {
     matches!(&element.kind, ElementKind::EndEvent(end) if !end.rejected) && element.parent.is_none()
-}
-
-/// The word of an open task if silence approves. Whoever has rejected other values, and has not answered since, still
-/// rejects.
-pub(super) fn word_of(ctx: &Ctx<'_>, id: LocalId) -> String {
-    let state = ctx.state();
-    let mut task = state.task(id).expect("the task is open").clone();
-    for (id, item) in &mut task.items {
-        if item.is_pending() && state.account().has_objected(*id) {
-            let (by, decision) =
-                (item.owner().unwrap_or_default().to_owned(), Some(REJECT.to_owned()));
-            let (opinion, at, revision, carried) = (None, ctx.now, state.revision(), None);
-            Arc::make_mut(item).state =
-                ItemState::Decided { by, decision, opinion, at, revision, carried };
-        }
-    }
-    vote::if_silence_approves(approval::rules_of(ctx.model, &state.activities()[&id]), &task)
 }
 
 fn is_inside(ctx: &Ctx<'_>, element: ElementIndex, around: Option<ElementIndex>) -> bool {

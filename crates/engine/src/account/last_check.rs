@@ -186,7 +186,7 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
     if !debt.can_be_asked_again(ctx) {
         let has_advice = debt.kind == DebtKind::Value && debt.retry.is_none();
         let ways = if has_advice {
-            "then retry this incident, or skip it"
+            "then resolve this incident, or skip it"
         } else {
             "reroute the instance, or skip this incident"
         };
@@ -195,8 +195,8 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
     let again = back::repeated_work(ctx, debt);
     let again = again.map(|it| format!(" (that does the work of {it} again)")).unwrap_or_default();
     let with = match debt.kind == DebtKind::Value && called::kept_there(ctx, debt.spot).is_some() {
-        true => "resolve this incident with that value, retry it",
-        false => "retry this incident",
+        true => "resolve this incident with that value, or without one",
+        false => "resolve this incident",
     };
     format!("{with} to ask again{again}, or skip it")
 }

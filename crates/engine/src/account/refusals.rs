@@ -17,6 +17,7 @@ use super::trail::{Trail, has_fallen_through};
 use super::{
     Entry, Point, called, calls, can_approve, can_reach, concerns_handler, interrupted, tokens, way,
 };
+use crate::approval::lost_refusals;
 use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -492,7 +493,7 @@ pub(crate) fn end_if_lost_by(ctx: &mut Ctx<'_>, branch: LocalId, flows: &[FlowIn
 /// be refused any more ends as refused, so that the refusal stands.
 pub(crate) fn keep_in(ctx: &mut Ctx<'_>, region: Option<LocalId>, activity: Option<LocalId>) {
     let state = ctx.state();
-    if !state.account().has_refusal() {
+    if !state.account().has_refusal() && state.parent().is_none() {
         return;
     }
     let below = region.map(|it| state.regions_below(it)).unwrap_or_default();
@@ -500,7 +501,7 @@ pub(crate) fn keep_in(ctx: &mut Ctx<'_>, region: Option<LocalId>, activity: Opti
         Some(**id) == activity || below.contains(&state.branch(it.branch).region)
     });
     for task in ended.map(|(id, _)| *id).collect::<Vec<_>>() {
-        let word = interrupted::word_of(ctx, task);
+        let word = lost_refusals::word_of(ctx, task);
         if is_refusal(&word) {
             let (decision, automatic) = (Some(word), Some(Automatic::Deadline));
             let (opinion, by, is_vote, at) = (None, None, false, ctx.now);

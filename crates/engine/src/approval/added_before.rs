@@ -27,7 +27,9 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
         };
         // Programs of earlier releases expect only the named people after a move of an administrator.
         let is_settled = |vote| {
-            (it.is_waived || moved.is_some_and(|it| it.kind.is_of_administrator()))
+            (it.is_waived
+                || it.is_of_step_before
+                || moved.is_some_and(|it| it.kind.is_of_administrator()))
                 && rests::of_vote(ctx, branch, node, vote).is_empty()
         };
         let is_done = (it.is_waived && keeps_people) || it.approved_at.is_some_and(is_settled);
@@ -38,7 +40,7 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
 }
 
 /// True if the engine has undone a node by itself, or a repeated activity around it, and has not passed that since.
-fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let around = ctx.model.around(node);
     let mut whole = around.filter(|it| *it == node || ctx.element(*it).extras().repeat.is_some());
     whole.any(|it| ctx.state().account().asked_again().any(|again| again == it))

@@ -6,8 +6,8 @@ use bpmn::ElementIndex;
 use crate::account::called;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
-use crate::instance::{Activity, AddedApprover, Doer, Instance, Transition};
-use crate::key::Key;
+use crate::instance::{Activity, AddedApprover, Doer, EffectRecord, Instance, Transition};
+use crate::key::{Key, LocalId};
 
 /// The instances of the undone visits right before this call, newest first.
 #[derive(Default)]
@@ -22,35 +22,36 @@ impl Earlier {
         let parent = ctx.state().parent()?;
         called::inside(ctx, parent.instance, |caller| {
             let call = caller.state().activity(parent.call)?;
-            if call.visit > 1 {
-                Some(Self::of_call(caller.state(), call))
-            } else {
-                Self::of_callers(caller, call)
-            }
+            Self::of_call(caller, call).or_else(|| Self::of_callers(caller, call))
         })?
     }
 
     /// The caller may itself have begun anew. Then its earlier instances have made the call.
     fn of_callers(caller: &Ctx<'_>, call: &Activity) -> Option<Self> {
         let Self { instances, is_same_round } = Self::of(caller)?;
+        let runs = runs_around(caller, call.branch);
         let child = |there: &Ctx<'_>| {
             let node = same_node(caller, call.element, there)?;
-            (1..=there.state().visits(node))
-                .rev()
-                .find_map(|it| child_of(there.state(), (node, it)))
+            calls_in(there, node, &runs, there.state().visits(node)).find_map(|it| it.1)
         };
         let instances = instances.iter().filter_map(|it| called::inside(caller, *it, child)?);
         Some(Self { instances: instances.collect(), is_same_round })
     }
 
-    fn of_call(caller: &Instance, call: &Activity) -> Self {
-        let standing = caller.visits_that_stand();
-        let visits = (1..call.visit).rev().map(|number| (call.element, number));
-        let undone = visits
-            .take_while(|it| standing.iter().all(|(_, own)| (own.element, own.number) != *it));
-        let instances = undone.filter_map(|it| child_of(caller, it));
-        let is_same_round = caller.account().asked_again().any(|it| it == call.element);
-        Self { instances: instances.collect(), is_same_round }
+    /// None if this run of the caller makes the call for the first time.
+    fn of_call(caller: &Ctx<'_>, call: &Activity) -> Option<Self> {
+        let (state, runs) = (caller.state(), runs_around(caller, call.branch));
+        if !runs.is_empty() && state.account().cut_at() == 0 {
+            return None;
+        }
+        let mut visits = calls_in(caller, call.element, &runs, call.visit - 1).peekable();
+        visits.peek()?;
+        let standing = state.visits_that_stand();
+        let undone = visits.take_while(|(number, _)| {
+            standing.iter().all(|(_, it)| (it.element, it.number) != (call.element, *number))
+        });
+        let is_same_round = super::added_before::is_done_again(caller, call.element);
+        Some(Self { instances: undone.filter_map(|it| it.1).collect(), is_same_round })
     }
 
     /// Reads those of the same round, each at its node with the id of one here.
@@ -65,12 +66,30 @@ impl Earlier {
     }
 }
 
-/// The instance that the visit of a call has started.
-fn child_of(caller: &Instance, visit: (ElementIndex, u32)) -> Option<Key> {
-    match &caller.effects().get(visit)?.work {
-        Doer::Call(_, children) => children.last().copied(),
-        _ => None,
-    }
+/// Which run a branch is in, for each repeated activity around it.
+fn runs_around(ctx: &Ctx<'_>, branch: LocalId) -> Vec<usize> {
+    let state = ctx.state();
+    let place = |branch: LocalId| {
+        let region = state.region(state.branch(branch).region);
+        region.activity.and(ctx.element(region.element?).extras().repeat.as_ref())?;
+        region.branches.binary_search(&branch).ok()
+    };
+    state.branches_around(branch).filter_map(place).collect()
+}
+
+/// The visits of a call in these runs, from the last one down, each with the instance that it has started.
+fn calls_in(
+    caller: &Ctx<'_>,
+    call: ElementIndex,
+    runs: &[usize],
+    last: u32,
+) -> impl Iterator<Item = (u32, Option<Key>)> {
+    (1..=last).rev().filter_map(move |number| match caller.state().effects().get((call, number)) {
+        Some(EffectRecord { work: Doer::Call(_, children), branch, .. }) => {
+            (runs_around(caller, *branch) == runs).then(|| (number, children.last().copied()))
+        }
+        _ => runs.is_empty().then_some((number, None)),
+    })
 }
 
 /// A node in another instance of the same process, which may have another version.
@@ -108,6 +127,14 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
         Some(Vec::from_iter(there.state().ever_added_at(node).filter(|it| !it.is_waived)))
     });
     found.into_iter().next().unwrap_or_default()
+}
+
+/// True if something holds for one of the instances that have come to a node.
+pub(super) fn any_at(ctx: &Ctx<'_>, node: ElementIndex, holds: impl Fn(&Instance) -> bool) -> bool {
+    let read = |there: &Ctx<'_>, node| {
+        there.state().account().opening(node).filter(|_| holds(there.state()))
+    };
+    !Earlier::at(ctx, node, read).is_empty()
 }
 
 /// The decisions at a node, oldest first.

@@ -2,25 +2,28 @@
 //! not overrule a refusal among them.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use super::earlier_call;
+use super::{earlier_call, rules_of, vote};
 use crate::ctx::Ctx;
 use crate::event::{BackKind, UndoneBy};
-use crate::instance::Transition;
-use crate::is_refusal;
+use crate::instance::{Instance, ItemState, Transition};
 use crate::key::LocalId;
+use crate::{REJECT, is_refusal};
 
 /// The people who have lost a refusal at the node of a task, and have no newer decision there. It does not matter
 /// who has their work items now.
 pub(crate) fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
     let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
     let is_again = state.account().asked_again().any(|it| it == open.element);
-    let is_of_round = |it: &&Transition| is_again || it.revision > open.revision;
+    let is_of_round = |it: &&Transition| {
+        it.revision > open.revision || (is_again && (is_undone_by_engine(it) || !refuses(it)))
+    };
     let own = state.decisions().iter().filter(|it| it.element == open.element).filter(is_of_round);
     let earlier = earlier_call::decisions_at(ctx, open.element);
     let mut objectors = BTreeSet::new();
     for it in earlier.iter().chain(own).filter(|it| !is_retracted(it)) {
-        match it.decision.as_deref().is_some_and(is_refusal) {
+        match refuses(it) {
             true => objectors.insert(it.operator.clone()),
             false => objectors.remove(&it.operator),
         };
@@ -30,13 +33,50 @@ pub(crate) fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
     objectors
 }
 
-/// True if the engine has gone back to before a task, and a refusal may be among the decisions that the instance no
-/// longer keeps.
+/// The pending work items that stand for a lost refusal. Other items stand in for an objector who has none.
+pub(crate) fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
+    let (state, people) = (ctx.state(), objectors(ctx, task));
+    let items = state.task(task).into_iter().flat_map(|it| &it.items);
+    let (mut found, others): (Vec<_>, Vec<_>) =
+        items.filter(|it| it.1.is_pending()).partition(|(id, item)| {
+            item.owner().is_some_and(|it| people.contains(it)) || state.account().has_objected(**id)
+        });
+    found.extend(others.into_iter().take(people.len().saturating_sub(found.len())));
+    found.into_iter().map(|it| *it.0).collect()
+}
+
+/// The word of an open task if silence approves. Whoever has rejected other values, and has not answered since, still
+/// rejects.
+pub(crate) fn word_of(ctx: &Ctx<'_>, id: LocalId) -> String {
+    let (state, objecting) = (ctx.state(), objecting(ctx, id));
+    let mut task = state.task(id).expect("the task is open").clone();
+    for (_, item) in task.items.iter_mut().filter(|it| objecting.contains(it.0)) {
+        let (by, decision) = (item.owner().unwrap_or_default().to_owned(), Some(REJECT.to_owned()));
+        let (opinion, at, revision, carried) = (None, ctx.now, state.revision(), None);
+        Arc::make_mut(item).state =
+            ItemState::Decided { by, decision, opinion, at, revision, carried };
+    }
+    vote::if_silence_approves(rules_of(ctx.model, &state.activities()[&id]), &task)
+}
+
+/// True if the engine has gone back to before a task, and a refusal may be among the decisions that the instance, or
+/// an earlier one of its call, no longer keeps.
 pub(crate) fn may_have_forgotten_one(ctx: &Ctx<'_>, task: LocalId) -> bool {
     let (state, node) = (ctx.state(), ctx.state().activities()[&task].element);
-    state.decisions_gap() > 0
-        && state.account().has_refusal()
-        && state.account().asked_again().any(|it| it == node)
+    let forgets = |it: &Instance| it.decisions_gap() > 0 && it.account().has_refusal();
+    (forgets(state) && state.account().asked_again().any(|it| it == node))
+        || earlier_call::any_at(ctx, node, forgets)
+}
+
+fn refuses(decision: &Transition) -> bool {
+    decision.decision.as_deref().is_some_and(is_refusal)
+}
+
+fn is_undone_by_engine(decision: &Transition) -> bool {
+    decision.undone.as_ref().is_some_and(|it| {
+        it.operation == UndoneBy::Back(BackKind::Return)
+            && it.operator.as_deref().is_none_or(str::is_empty)
+    })
 }
 
 fn is_retracted(decision: &Transition) -> bool {

@@ -78,7 +78,7 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
     let state = ctx.state();
     let began = state.revision() - ctx.events().len() as u64;
     if ctx.is_by_person && !may_repeat(ctx, &entry, to) && gone_out(ctx, to).is_some() {
-        let why = "what was decided there rests on it, and work has gone out since; a return to that node lets it change, and does that work again";
+        let why = "what was decided there rests on it, and work has gone out since, or a call that sends some has started; a return to that node lets it change, and does that work again";
         let new = entry.names.iter().filter(|name| state.changed_at(name) > began);
         let fields: Vec<_> = new.map(|name| (name.clone(), why)).collect();
         if !fields.is_empty() {

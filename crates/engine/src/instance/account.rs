@@ -86,6 +86,8 @@ struct Seldom {
     cut_at: u64,
     /// True from the return of a person until a token moves.
     is_returning: bool,
+    /// Who returns, if a decision in their task would be a new submit. Their changes count as one.
+    returner: Option<Writer>,
     people: people::People,
     imported: Option<ImportOrigin>,
     rules: Option<Arc<rule_book::RuleBook>>,
@@ -329,6 +331,9 @@ impl Instance {
             self.account.seldom().came_back.insert(visit, revision);
             self.account.seldom().is_returning =
                 went.kind == BackKind::Return && !went.operator.is_empty();
+            let by = Some(went.operator.as_str()).filter(|_| self.account.is_returning());
+            let returner = went.item.zip(by).and_then(|(item, by)| self.writer_at(item, Some(by)));
+            self.account.seldom().returner = returner.filter(|it| it.is_submit);
             self.enter_undone_says(went);
         }
         match event {
@@ -525,22 +530,30 @@ impl Instance {
     }
 
     fn enter_vote(&mut self, item: LocalId, by: Option<&str>) {
-        let Some((id, _)) = self.item(item) else { return };
+        let Some(((task, _), writer)) = self.item(item).zip(self.writer_at(item, by)) else {
+            return;
+        };
+        if writer.is_submit {
+            self.account.submitted_at = self.revision;
+        }
+        let is_for_her = writer.is_submit || self.is_initiators(item, by);
+        if let Some(person) = by.filter(|_| is_for_her && by != self.initiator()) {
+            self.enter_stand_in(task, person);
+        }
+        self.account.writer = Some(writer);
+    }
+
+    /// Who writes with a decision at a work item now.
+    fn writer_at(&self, item: LocalId, by: Option<&str>) -> Option<Writer> {
+        let (id, _) = self.item(item)?;
         let is_back = self.task(id).is_some_and(|task| matches!(task.origin, TaskOrigin::Back(_)));
         let is_own = by.is_some() && by == self.initiator();
         let is_returned = self.account.seldom.as_ref().is_some_and(|it| it.resubmit == Some(id));
         let is_submit = is_returned || (is_back && is_own);
         let is_again = is_own && self.activity(id).is_some_and(|it| it.visit > 1);
-        if is_submit {
-            self.account.submitted_at = self.revision;
-        }
         let (vote, person) = (self.revision, by.unwrap_or_default().into());
-        let is_for_her = is_submit || self.is_initiators(item, by);
-        if let Some(person) = by.filter(|_| is_for_her && !is_own) {
-            self.enter_stand_in(id, person);
-        }
-        let is_hers = is_for_her || self.has_initiator(id);
-        self.account.writer = Some(Writer { vote, person, is_submit, is_again, is_hers });
+        let is_hers = is_submit || self.is_initiators(item, by) || self.has_initiator(id);
+        Some(Writer { vote, person, is_submit, is_again, is_hers })
     }
 }
 

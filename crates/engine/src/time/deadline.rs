@@ -1,8 +1,6 @@
 //! Deadlines of tasks: timers that start when a task opens and end with it, and their effects. For
 //! business time, the calendar of the directory is used once, when a deadline starts.
 
-use std::sync::Arc;
-
 use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
 use crate::account::words;
@@ -13,7 +11,6 @@ use crate::data::{clock, form};
 use crate::event::{
     AssignedHow, Automatic, IncidentCode, ItemChange, ItemChanged, Purpose, TimerArmed, TimerFired,
 };
-use crate::instance::WorkItem;
 use crate::key::LocalId;
 use crate::people::{self, Opening, Seat};
 use crate::time::schedule::Schedule;
@@ -162,13 +159,10 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
 /// Why silence is no approval of a task.
 fn who_must_decide(ctx: &Ctx<'_>, id: LocalId, rules: &Approval) -> Option<&'static str> {
     let task = ctx.state().task(id)?;
-    let objects = |(id, item): (&LocalId, &Arc<WorkItem>)| {
-        vote::wants_return(rules, item)
-            || (item.is_pending() && ctx.state().account().has_objected(*id))
-    };
+    let returns = task.items.values().any(|it| vote::wants_return(rules, it));
     if words::signs_approvals(rules) {
         Some("an approval needs a signature")
-    } else if task.items.iter().any(objects) || !lost_refusals::objectors(ctx, id).is_empty() {
+    } else if returns || !lost_refusals::objecting(ctx, id).is_empty() {
         Some("somebody who has refused has not decided again")
     } else if lost_refusals::may_have_forgotten_one(ctx, id) {
         Some("somebody may have refused the earlier values")

@@ -156,3 +156,83 @@ fn a_deadline_stops_if_a_reject_may_be_older_than_the_decisions_that_are_kept() 
         assert_eq!(family.members[0].instance.incidents().len(), incidents, "{word}");
     }
 }
+
+#[test]
+fn each_run_of_a_repeated_call_keeps_its_own_people() {
+    let call = "<callActivity id=\"c\" calledElement=\"child\"><extensionElements>\
+        <camunda:in variables=\"all\"/></extensionElements><multiInstanceLoopCharacteristics>\
+        <loopCardinality>2</loopCardinality></multiInstanceLoopCharacteristics></callActivity>";
+    let mut family = Family::start(&BESIDE.replace("CALL", call), TWO_TASKS);
+    family.run(1, "complete k user=kim; add b user=bob who=tom");
+    family.run(2, "insert after=b who=xia user=kim");
+    family.caller(RAISES);
+    for (run, last) in [(3, "tom"), (4, "xia")] {
+        family.run(run, "complete k user=kim; complete b user=bob");
+        assert_eq!(family.members[run].outcome(), None, "{last} is still to decide");
+        family.run(run, &format!("complete b user={last}"));
+    }
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn somebody_who_approved_in_a_step_before_is_asked_about_a_change() {
+    for (amount, asked) in [(100, ""), (900, "tom bob xia")] {
+        let mut family = Family::start(TWO_TASKS, IDLE);
+        family.caller("insert before=b who=tom user=kim; complete k user=kim");
+        family.caller("add b user=tom who=xia; complete b user=xia; complete b user=tom");
+        family.caller(&format!("complete b user=bob $amount={amount}"));
+        for person in asked.split_whitespace() {
+            assert_eq!(family.state(), "b", "{person} is still to decide");
+            family.caller(&format!("complete b user={person}"));
+        }
+        assert_eq!(family.state(), "completed e");
+    }
+}
+
+#[test]
+fn a_timer_does_not_pass_over_a_lost_reject_in_a_call() {
+    let both =
+        "start s -> b\nuser b who=pia,quin +mode=all +waitAll=true +guarded=amount -> e\nend e";
+    let on_call = "start s -> c\nCALL\nflow c -> pay\nboundary t on=c duration=PT1H -> pay
+        job pay pays=true -> e\nend e";
+    for (word, wanted) in [("reject", "rejected"), ("approve", "pay")] {
+        let decides = format!("complete b user=pia decision={word}");
+        let mut family =
+            Family::start(BESIDE, &format!("{both}\nboundary t on=b duration=PT1H -> e"));
+        family.child(&decides);
+        family.caller(RAISES);
+        family.child("wait 3600000");
+        says(&family.state(), wanted);
+
+        let mut family = Family::start(on_call, both);
+        family.child(&format!("{decides}; set $amount=5; set $amount=100"));
+        family.caller("wait 3600000");
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_deadline_heeds_a_reject_that_an_earlier_call_no_longer_keeps() {
+    let people = Vec::from_iter((0..22).map(|it| format!("p{it}")));
+    let called = WITH_DEADLINE.replace("pia,quin", &format!("pia,quin,{}", people.join(",")));
+    let mut family = Family::start(BESIDE, &format!("start s -> b\n{called}"));
+    family.child("complete b user=pia decision=reject");
+    for person in people {
+        family.child(&format!("complete b user={person}"));
+    }
+    family.caller(RAISES);
+    family.child("wait 3600000");
+    assert_eq!(family.members[2].instance.incidents().len(), 1);
+}
+
+#[test]
+fn a_change_with_the_initiators_return_is_a_new_submit() {
+    let process = "start s -> a\nuser a who=ann -> d\nuser d who=dan -> h\nuser h who=ines -> z
+        user z who=zed -> e\nend e";
+    for (amount, wanted) in [(100, "d"), (900, "a")] {
+        let mut family = Family::start(process, IDLE);
+        family.caller("complete a user=ann; complete d user=dan; complete h user=ines");
+        family.caller(&format!("return z user=zed to=h; return h user=ines to=d $amount={amount}"));
+        assert_eq!(family.state(), wanted);
+    }
+}

@@ -293,7 +293,7 @@ fn the_flow_does_not_jump_along_the_way_of_an_event() {
     ] {
         let process = format!("start s -> m\n{first}\n{CFO} -> price\njob price -> pay\n{REST}");
         let state = stopped(&process, &format!("{LATE}; complete-job price $amount=900"));
-        says(&state, "retry this incident to ask again (that does the work of price again)");
+        says(&state, "resolve this incident to ask again (that does the work of price again)");
     }
 }
 

@@ -273,7 +273,7 @@ fn a_waived_choice_is_for_the_values_of_its_time() {
     family
         .caller(&format!("mend #{} skip {ADMIN}; complete-job k $amount=90000", family.incident()));
     says(&family.state(), "amount has changed since x was passed");
-    says(&family.state(), "retry this incident to ask again (that does the work of j, k again)");
+    says(&family.state(), "resolve this incident to ask again (that does the work of j, k again)");
 }
 
 /// A step `k` says whether the amount is big. Only then is the CFO asked.

@@ -93,7 +93,13 @@ impl Instance {
                 (false, true) => Occasion::Return,
                 (false, false) => Occasion::Other,
             };
-            let change = Change { holder, writer: account.writer.clone(), occasion, before };
+            let returner = account.seldom.as_ref().filter(|_| occasion == Occasion::Return);
+            let returner = returner.and_then(|it| it.returner.clone());
+            if let Some(it) = &returner {
+                self.account.submitted_at = it.vote;
+            }
+            let writer = returner.or_else(|| self.account.writer.clone());
+            let change = Change { holder, writer, occasion, before };
             self.account.changes.insert(self.revision, Arc::new(change));
         }
     }

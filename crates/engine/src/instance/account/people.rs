@@ -52,6 +52,8 @@ pub(crate) struct AddedApprover {
     pub(crate) is_before: bool,
     /// True if an administrator has removed them, or has opened their task again without them.
     pub(crate) is_waived: bool,
+    /// True if they have approved in a temporary step before the node. That holds for the values of its time.
+    pub(crate) is_of_step_before: bool,
     /// The revision of their approval, if they have given one.
     pub(crate) approved_at: Option<u64>,
     /// When they were removed, or their task ended.
@@ -185,18 +187,24 @@ impl Instance {
         if self.added_at(site).next().is_none() {
             return;
         }
-        let is_left_out = |it: &AddedApprover| {
+        let is_seated = |it: &AddedApprover| {
             let seats = task.items.iter().map(|it| &it.item);
             let mut seated = seats.flat_map(|it| [it.person(), it.substituted_from.as_deref()]);
+            seated.any(|person| person == Some(&it.person))
+        };
+        let is_left_out = |it: &AddedApprover| {
             matches!(task.origin, TaskOrigin::Back(kind) if it.is_waived || kind.is_of_administrator())
                 && it.approved_at.is_some()
-                && !seated.any(|person| person == Some(&it.person))
+                && !is_seated(it)
         };
         let (mut added, mut removes) =
             (std::mem::take(&mut self.account.seldom().people.added), false);
         added.retain_mut(|(at, it)| {
             if !self.is_same_task(*at, site) || (it.is_waived && !chooses) {
                 return true;
+            }
+            if it.is_of_step_before {
+                return !is_seated(it);
             }
             it.is_waived = is_left_out(it);
             removes |= it.is_waived;
@@ -217,14 +225,16 @@ impl Instance {
         }
     }
 
-    /// A task ends. Those who were added to a temporary step belong to its node, unless they have approved before it.
+    /// A task ends. Those who were added to a temporary step belong to its node.
     pub(super) fn enter_added(&mut self, id: LocalId) {
         let Some(task) = self.task(id) else { return };
         let items = task.units.iter().flat_map(|unit| &unit.items);
         let is_before = matches!(task.origin, TaskOrigin::Inserted { step }
             if self.inserted().get(&step).is_some_and(|it| it.before));
         let added = items.filter_map(|item| self.added_approver(*item));
-        let added = Vec::from_iter(added.filter(|it| !is_before || it.1.approved_at.is_none()));
+        let added = Vec::from_iter(added.map(|(site, it)| {
+            (site, AddedApprover { is_of_step_before: is_before && it.approved_at.is_some(), ..it })
+        }));
         if !added.is_empty() {
             self.account.seldom().people.added.extend(added);
         }
@@ -278,6 +288,7 @@ impl Instance {
             with: named.and_then(|at| task.items[&unit.items[at]].person()).map(str::to_owned),
             is_before: named.is_some_and(|at| unit.items[..at].contains(&item)),
             is_waived: false,
+            is_of_step_before: false,
             until: self.revision,
         };
         let open = &self.activities[&id];
