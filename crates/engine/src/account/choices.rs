@@ -355,7 +355,7 @@ fn is_guarded_result(
 }
 
 /// The events and handlers that what an element throws may set off.
-fn set_off_by(ctx: &Ctx<'_>, thrower: ElementIndex) -> Vec<ElementIndex> {
+pub(crate) fn set_off_by(ctx: &Ctx<'_>, thrower: ElementIndex) -> Vec<ElementIndex> {
     let throws = interrupted::throws_of(ctx.element(thrower));
     let catches = |it: &Element, throw: &Throw| {
         let triggers = match &it.kind {

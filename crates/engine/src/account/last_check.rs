@@ -33,6 +33,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         debts::at(ctx, spot, &mut found);
         found.extend(interrupted::owed(ctx, spot, &way));
         found.extend(called::kept_there(ctx, spot));
+        found.extend(locals::approved_inside(ctx, spot));
     }
     found.extend(waivers::dropped_detour(ctx));
     found.extend(failed_checks(ctx));

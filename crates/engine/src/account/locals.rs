@@ -6,8 +6,9 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Mapping, Repeat, Text};
 use expr::Value;
 
-use super::{Entry, Point, calls, can_reach, choices, derived, elsewhere, rests, way};
-use crate::back::rules_of;
+use super::words::is_approval;
+use super::{Entry, Point, calls, can_reach, choices, derived, elsewhere, rests, waivers, way};
+use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
 use crate::instance::{DECISION, Holder, Instance, Visit};
@@ -257,6 +258,35 @@ fn is_guarded_outside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, nam
         |it: &str| approved.contains(it) || (is_unguarded && choices::is_guarded(ctx, it));
     elsewhere::may_wait(ctx, element)
         && ctx.state().variables_seen(branch).keys().any(|it| is_source(it) && is_guarded(it))
+}
+
+/// An approval in a sub-process that has ended, if a local variable which the file does not draw has hidden the
+/// guarded one from it.
+pub(super) fn approved_inside(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let (saw, done) = visit.guarded.as_ref().zip(visit.done.as_deref())?;
+    ctx.element(visit.element).parent?;
+    let mut scopes = state.branches_around(spot.branch).map(|it| state.scope_of(it));
+    let outside = scopes.find(|it| state.region(*it).open).unwrap_or(Instance::ROOT_REGION);
+    let is_drawn = |name: &str| {
+        let mut objects = ctx.model.definition().data_objects.iter();
+        ctx.model
+            .around(visit.element)
+            .flat_map(|it| model::locals(ctx.element(it)))
+            .any(|it| it == name)
+            || objects.any(|it| it.scope.is_some() && it.name == name)
+    };
+    let was_hidden = |(name, value): &(&Arc<str>, &Value)| {
+        state.changed_at(name) < done.revision
+            && state.variable_in(outside, name).is_some_and(|it| it != *value)
+            && rests::guards(ctx, visit.element, name)
+            && !is_drawn(name)
+    };
+    let names = Vec::from_iter(saw.iter().filter(was_hidden).map(|it| it.0.to_string()));
+    (!names.is_empty()
+        && is_approval(done.decision.as_deref())
+        && !waivers::covers(ctx, DebtKind::Value, visit.gave))
+    .then(|| Entry { names, ..Entry::new(DebtKind::Value, state, spot, visit.gave) })
 }
 
 /// The approvals on the way to work whose variables a local one hides there, which the file does not draw.

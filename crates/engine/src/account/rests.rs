@@ -27,7 +27,9 @@ use crate::data::evaluate;
 use crate::element::{self, io_mapping};
 use crate::event::{Automatic, DebtKind};
 
-use crate::instance::{ActivityState, Instance, Measure, Opening, Place, Transition, Visit};
+use crate::instance::{
+    ActivityState, Holder, Instance, Measure, Opening, Place, Transition, Visit,
+};
 use crate::key::LocalId;
 use crate::model::Model;
 use crate::people;
@@ -41,7 +43,11 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
         if !ctx.model.definition().form.is_empty() {
             return ctx.model.field(name).is_some_and(|field| !field.later);
         }
-        let mut changes = ctx.state().account().changes_since(0);
+        // A local variable of the same name says nothing about that of the process.
+        let is_local = ctx.state().variable_in(Instance::ROOT_REGION, name).is_none();
+        let changes = ctx.state().account().changes_since(0);
+        let mut changes =
+            changes.filter(|it| is_local || it.holder == Holder::Region(Instance::ROOT_REGION));
         let first = changes.find_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?)));
         first.is_none_or(|(it, (_, then))| {
             then.is_some() || it.writer.as_ref().is_some_and(|it| it.is_submit)

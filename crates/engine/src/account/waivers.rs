@@ -14,7 +14,7 @@ pub(crate) use self::values::{
 };
 use super::way::is_decision;
 use super::{
-    Entry, Point, calls, can_approve, choices, refusals, rests, still_to_come, tokens, way,
+    Entry, Point, called, calls, can_approve, choices, refusals, rests, still_to_come, tokens, way,
 };
 use crate::command::InstanceAction;
 use crate::ctx::Ctx;
@@ -22,7 +22,7 @@ use crate::event::{
     BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
     WentBack,
 };
-use crate::instance::{Instance, Place, Visit};
+use crate::instance::{ActivityState, Call, Instance, Place, Visit};
 use crate::key::LocalId;
 use crate::{back, is_refusal};
 
@@ -263,16 +263,30 @@ fn tasks_passed_over(ctx: &mut Ctx<'_>, before: &Instance, ahead: &Ahead, debts:
         if !ctx.model.is_main(element) || !is_named(element) {
             continue;
         }
-        let is_refused =
-            |it: &Visit| it.element == element && before.decision_at(it).is_some_and(is_refusal);
         if ahead.after.contains(&element) || (ahead.is_split && passed.contains(&element)) {
             pass_over(ctx, element, "a part of the flow goes on without waiting for", debts);
-        } else if before.visits_that_stand().iter().any(|it| is_refused(it.1)) {
+        } else if has_refusal_at(ctx, before, element) {
             pass_over(ctx, element, &format!("after its refusal, {NOT_ASKED}"), debts);
         } else {
             pass_over(ctx, element, NOT_ASKED, debts);
         }
     }
+}
+
+/// True if somebody has refused at a node, even if its task or call is still open.
+fn has_refusal_at(ctx: &Ctx<'_>, state: &Instance, node: ElementIndex) -> bool {
+    let refuses = |word: Option<&str>| word.is_some_and(is_refusal);
+    let mut open = state.activities().iter().filter(|it| it.1.element == node);
+    state
+        .visits_that_stand()
+        .iter()
+        .any(|it| it.1.element == node && refuses(state.decision_at(it.1)))
+        || open.any(|(id, it)| match it.state {
+            ActivityState::Call(Call { child: Some(child), .. }) => {
+                called::inside(ctx, child, called::refuses) == Some(true)
+            }
+            _ => state.votes_of(*id).iter().any(|it| refuses(it.decision.as_deref())),
+        })
 }
 
 fn steps_passed_over(ctx: &mut Ctx<'_>, ahead: &Ahead, debts: &mut Vec<Waived>) {

@@ -71,7 +71,7 @@ pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<Loca
 }
 
 /// True if the work of a visit is over, and its token has gone on or chosen its lines.
-pub(super) fn is_over(state: &Instance, spot: Spot) -> bool {
+pub(crate) fn is_over(state: &Instance, spot: Spot) -> bool {
     let (branch, visit) = (state.branch(spot.branch), spot.visit(state));
     spot.index + 1 < branch.path.len()
         || branch.at.is_over()

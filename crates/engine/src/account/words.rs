@@ -159,10 +159,21 @@ pub fn is_refusal(word: &str) -> bool {
             || NEGATIONS.iter().any(|no| last == *no || (!no.is_ascii() && before.contains(no)))
     };
     let joined = word.replace([' ', '_', '-'], "");
-    NO.contains(&joined.as_str())
+    NO.contains(&first_clause(&word).replace([' ', '_', '-'], "").as_str())
         || STARTS_OF_NO.iter().any(|start| joined.starts_with(start))
         || STEMS_OF_NO.iter().any(|stem| word.contains(stem))
         || YES.iter().any(|yes| word.find(yes).is_some_and(|at| is_negated(&word[..at])))
+}
+
+/// A text up to its first punctuation mark. One inside a word or a number does not count.
+fn first_clause(text: &str) -> &str {
+    let is_mark = |it: char| !it.is_alphanumeric() && !" _-".contains(it);
+    let text = text.trim_start_matches(is_mark);
+    let mut marks = text.match_indices(is_mark);
+    let end = marks.find(|(at, mark)| {
+        !text[at + mark.len()..].starts_with(|it: char| it.is_ascii_alphanumeric())
+    });
+    end.map_or(text, |it| &text[..it.0])
 }
 
 /// True for a decision that approves. So does a decision without a word.
@@ -236,7 +247,8 @@ mod tests {
     #[test]
     fn words_for_no_are_known_however_they_are_written() {
         let words = "reject|Rejected| no |0|return|disagree|not approved|NOT_OK|unapproved|do not agree|\
-            abgelehnt|不批准|不同意|未通过|退回|反对|不予批准|駁回|拒絕|暂不通过|无法批准|doNotApprove|sendBack|send_back|不批|不可以|不合格|do_not_pay|nok|退件|作废|ＮＯ|ｎｏｔ\u{3000}ＯＫ";
+            abgelehnt|不批准|不同意|未通过|退回|反对|不予批准|駁回|拒絕|暂不通过|无法批准|doNotApprove|sendBack|send_back|不批|不可以|不合格|do_not_pay|nok|退件|作废|ＮＯ|ｎｏｔ\u{3000}ＯＫ|\
+            no.|No!|\"no\"|不行。|否。|no, too dear|不行，太贵";
         for word in words.split('|') {
             assert!(is_refusal(word) && !is_yes(word), "{word}");
         }
@@ -244,8 +256,16 @@ mod tests {
 
     #[test]
     fn other_words_are_no_refusals() {
-        for word in YES.into_iter().chain(["urgent", "note approved", "unknown", "不适用", "runok"])
-        {
+        for word in YES.into_iter().chain([
+            "urgent",
+            "note approved",
+            "unknown",
+            "不适用",
+            "runok",
+            "0.5",
+            "n/a",
+            "no problem",
+        ]) {
             assert!(!is_refusal(word), "{word}");
         }
     }

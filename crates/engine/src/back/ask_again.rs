@@ -8,7 +8,7 @@ use bpmn::{ElementIndex, ElementKind, Trigger};
 use super::target::Spot;
 use super::{
     earlier_people, effects, event_branches, leave, rules_of, straight_back, take_back_results,
-    undo,
+    tied_branches, undo,
 };
 use crate::account::recount::Retry;
 use crate::account::{self, Entry, Point, refusals, rests};
@@ -241,13 +241,13 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
 
 /// Asks the node of a debt again. False if the flow can't go back there.
 pub(crate) fn for_debt(ctx: &mut Ctx<'_>, entry: &Entry) -> bool {
-    let own = Some(entry.spot).filter(|_| entry.can_be_asked_again(ctx));
-    own.and_then(|spot| target(ctx.state(), spot)).map(|to| go_back(ctx, entry, to)).is_some()
+    let to = entry.can_be_asked_again(ctx).then(|| target_for(ctx, entry)).flatten();
+    to.map(|to| go_back(ctx, entry, to)).is_some()
 }
 
 /// The ids of the elements whose work has gone out, and would be done again if the node of a debt were asked again.
 pub(crate) fn repeated_work(ctx: &Ctx<'_>, entry: &Entry) -> Option<String> {
-    let to = target(ctx.state(), entry.spot).filter(|it| !goes_straight_on(ctx, entry, *it))?;
+    let to = target_for(ctx, entry).filter(|it| !goes_straight_on(ctx, entry, *it))?;
     let all: BTreeSet<ElementIndex> = all_gone_out(ctx, to).collect();
     let ids = Vec::from_iter(all.into_iter().map(|it| ctx.element(it).id.as_str()));
     (!ids.is_empty()).then(|| ids.join(", "))
@@ -278,7 +278,7 @@ fn outdated(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
     }
     let tokens = account::tokens(state);
     outdated.into_iter().find_map(|entry| {
-        let to = target(state, entry.spot)?;
+        let to = target_for(ctx, &entry)?;
         let behind = tokens.iter().filter(|(branch, _)| leave::is_under(state, *branch, to.branch));
         let counts =
             |it: &Point| ctx.model.is_main(it.element()) || !ctx.model.is_main(entry.element);
@@ -304,6 +304,15 @@ fn needs(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: ElementIndex) -> bool 
     account::can_approve(definition, at, Some(node))
         && !may_mend()
         && !refusals::is_free_of(ctx, branch, at, node)
+}
+
+/// Where the flow goes back to for a debt.
+fn target_for(ctx: &Ctx<'_>, entry: &Entry) -> Option<Spot> {
+    let own = target(ctx.state(), entry.spot)?;
+    let is_walked = !can_go_straight_on(ctx, entry, own);
+    let fork =
+        (entry.kind == DebtKind::Value).then(|| tied_branches::fork_around(ctx, own, is_walked));
+    fork.flatten().map_or(Some(own), |it| target(ctx.state(), it))
 }
 
 /// The visit that the flow can go back to for a visit: that one, or else the fork, sub-process or

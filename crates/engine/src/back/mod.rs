@@ -4,6 +4,7 @@
 //! facts as ordinary steps. So a plan and its execution are the same code.
 
 mod ask_again;
+mod tied_branches;
 mod take_back_results;
 mod reopen_around;
 mod ended_sub_process;

@@ -19,6 +19,7 @@ pub(crate) fn end(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, end
         return region::complete_scope(ctx, scope, element);
     }
     if end.throws.iter().any(|throw| matches!(throw, Throw::Cancel)) {
+        refusals::keep_in(ctx, Some(ctx.state().scope_of(branch)), None);
         return compensation::cancel_transaction(ctx, branch, element);
     }
     ctx.emit(BranchEnded { branch });

@@ -14,6 +14,7 @@ use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{Automatic, GuardedKept};
+use crate::instance::{DECISION, Instance};
 use crate::key::LocalId;
 use crate::model;
 
@@ -128,9 +129,16 @@ fn may_show_other_values(desk: &Desk<'_, '_>, rules: &Approval, earlier: Element
 pub(crate) fn keep_guarded(ctx: &mut Ctx<'_>, branch: LocalId) {
     if !ctx.model.guarded().is_empty() {
         let (state, mut variables) = (ctx.state(), guarded_now(ctx, branch));
-        if ctx.model.has_guarded_copies() && ctx.model.guarded().contains(EVERY) {
+        if ctx.model.guarded().contains(EVERY) {
             let copies = state.branches_around(branch).skip(1).map(|it| &state.branch(it).locals);
-            let names = copies.flat_map(|it| it.keys());
+            let scopes = state.branches_around(branch).map(|it| state.branch(it).region);
+            let scopes = scopes.filter(|it| *it != Instance::ROOT_REGION);
+            let copies = Vec::from_iter(copies.flat_map(|it| it.keys()));
+            let own = scopes.flat_map(|it| state.region(it).variables.keys()).chain(copies.clone());
+            let hiding = own.filter(|it| {
+                &***it != DECISION && state.variable_in(Instance::ROOT_REGION, it).is_some()
+            });
+            let names = copies.into_iter().filter(|_| ctx.model.has_guarded_copies()).chain(hiding);
             variables.extend(
                 names.filter_map(|it| Some((it.clone(), state.variable(branch, it)?.clone()))),
             );

@@ -15,6 +15,7 @@ mod corrections;
 mod ad_hoc_debts;
 mod thrown_payments;
 mod begun_anew;
+mod tied_branches;
 mod guarded_results;
 mod skipped_rounds;
 mod derived_values;

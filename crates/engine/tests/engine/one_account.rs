@@ -450,3 +450,51 @@ fn nobody_in_a_call_changes_an_amount_that_its_caller_has_paid_for_good() {
         assert_eq!(printed.starts_with("! FIELD_NOT_ALLOWED"), is_refused, "{printed}");
     }
 }
+
+#[test]
+fn a_guard_does_not_approve_a_local_variable_for_the_outer_one() {
+    for guarded in ["amount", "*"] {
+        for (local, wanted) in [(100, "pay"), (9, "amount has changed since a was decided")] {
+            let caller = format!(
+                "start s -> p\nsub p -> pay {{\nstart ps -> a\nuser a who=cfo +guarded={guarded} -> pe
+                end pe\n}}\n{PAY}"
+            );
+            let mut family = Family::start(&caller, CFO);
+            family.members[0].may_stop = true;
+            family.caller(&format!("set in=p local $amount={local}; complete a user=cfo"));
+            assert!(family.state().contains(wanted), "{guarded}: {}", family.state());
+            if local != 100 {
+                family.caller(&format!("resolve #{}; complete a user=cfo", family.incident()));
+                assert_eq!(family.state(), "pay");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_cancelled_transaction_carries_no_refusal_away() {
+    let caller = format!(
+        "start s -> p\nsub p transaction -> pay {{\nstart ps -> f\nand f -> a, r
+        user a who=ann,bob +mode=all +waitAll=true -> pe\nuser r -> ce\nend ce cancel\nend pe\n}}
+        boundary x on=p cancel -> pay\n{PAY}"
+    );
+    for (word, wanted) in [("reject", "rejected a"), ("approve", "pay")] {
+        let mut family = Family::start(&caller, CFO);
+        family.caller(&format!("complete a user=ann decision={word}; complete r"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_waiver_names_the_refusal_in_an_open_task_or_call() {
+    let both = "start s -> c\nuser c who=ann,bob +mode=all +waitAll=true -> e\nend e";
+    let calls = "start s -> c\nCALL\nflow c -> e\nend e";
+    for (caller, member) in [(both, 0), (calls, 1)] {
+        for word in ["reject", "approve"] {
+            let mut family = Family::start(&caller.replace("-> e", "-> d\nuser d -> e"), both);
+            family.run(member, &format!("complete c user=ann decision={word}"));
+            let printed = family.caller("reroute from=c to=d user=root groups=admin reason=so");
+            assert_eq!(printed.contains("after its refusal"), word == "reject", "{printed}");
+        }
+    }
+}
