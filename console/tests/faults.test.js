@@ -45,6 +45,42 @@ test('while the server is away the page stays, and a decision counts once it is 
   await server.kill();
 });
 
+test('a page shows a change that comes while it first loads, on any date', async t => {
+  const [server] = await cluster(1);
+  // A browser counts a delay in 32 bits, so a wrong one may show only in every other span of 25 days.
+  for (const ahead of [0, 2 ** 31]) {
+    const { instance_key } = await fill(server);
+    const page = await server.open(t, '/', { user: 'ines' });
+    await page.addInitScript(ahead => {
+      const [now, Stream] = [Date.now, EventSource];
+      Date.now = () => now() + ahead;
+      window.heard = [];
+      window.EventSource = function (url) {
+        const stream = new Stream(url);
+        stream.addEventListener('message', it => window.heard.push(JSON.parse(it.data)));
+        return stream;
+      };
+    }, ahead);
+    await page.goto('/');
+    await until('the stream', () => page.evaluate(() => window.heard.length));
+    const change = async route => {
+      const response = await route.fetch();
+      const withdrawal = { operator: { user: 'ines' }, reason: 'Plans have changed' };
+      await server.post(`/v1/instances/${instance_key}/withdraw`, withdrawal);
+      const isHeard = key => window.heard.some(it => it.instance_keys.includes(key));
+      await until('the change', () => page.evaluate(isHeard, instance_key));
+      await route.fulfill({ response });
+    };
+    await page.route('**/trace?*', change, { times: 1 });
+    await page.evaluate(path => {
+      history.pushState(null, '', path);
+      dispatchEvent(new PopStateEvent('popstate'));
+    }, `/instances/${instance_key}`);
+    await sees(page, 'Plans have changed');
+  }
+  await server.kill();
+});
+
 test('a decision counts once though its leader is killed and its answer is lost', async t => {
   const nodes = await cluster(3);
   const { instance_key, position } = await fill(nodes[0]);

@@ -85,14 +85,15 @@ export function useLoad<T>(load: () => Promise<T> | null, inputs: unknown[], opt
           setState(old => ({ key, data: problem.isOpen && old.key === key ? old.data : undefined, problem }));
         if (!isOver && problem.isOpen) later(RETRY_MS);
       }
-      [isBusy, endedAt] = [false, Date.now()];
+      [isBusy, endedAt] = [false, performance.now()];
       if (isOver) return;
       if (isWanted) run();
       else if (options.everyMs) later(options.everyMs);
     };
     const listener: Listener = keys => {
       if (!keys) run();
-      else if (options.live === true || keys.includes(options.live!)) later(endedAt + PAUSE_MS - Date.now());
+      else if (options.live === true || keys.includes(options.live!))
+        later(Math.max(0, endedAt + PAUSE_MS - performance.now()));
     };
     reload.current = run;
     if (options.live) listeners.add(listener);
