@@ -194,21 +194,29 @@ pub(super) fn was_submitted_in(ctx: &Ctx<'_>, ended_at: u64, name: &str) -> bool
     children.any(|child| inside(ctx, *child, is_hers) == Some(true))
 }
 
-/// True if the call that ended at a revision has made a variable of what was entered for the initiator there.
-pub(super) fn was_entered_in(ctx: &Ctx<'_>, ended_at: u64, name: &str) -> bool {
+/// True if a call that ended before a revision has got or made a variable that was entered for the initiator there.
+pub(super) fn was_entered_in(ctx: &Ctx<'_>, until: u64, name: &str) -> bool {
     let visits = ctx.state().visits_that_stand().into_iter().map(|(_, visit)| visit);
-    visits.filter(|it| it.gave == ended_at).any(|visit| {
+    visits.filter(|it| it.gave < until && !it.called.is_empty()).any(|visit| {
         let source = ctx.element(visit.element);
         let ElementKind::CallActivity(call) = &source.kind else { return false };
+        let mut changes = ctx.state().account().changes_since(visit.gave);
+        let has_made_it = changes.any(|it| {
+            it.writer.as_ref().is_some_and(|it| it.vote == visit.gave)
+                && it.before.iter().any(|it| &*it.0 == name)
+        });
+        let got = calls::handed(ctx.model, visit.element, name);
         let outputs = [&call.outputs, &call.own.outputs, &source.extras().outputs];
         let outputs = outputs.into_iter().flat_map(|it| it.chunks(1));
         let own = outputs.filter(|it| it[0].target.first().is_some_and(|it| it == name));
         let read = own.flat_map(|it| ctx.model.read_by_mappings(it)).map(|it| &**it);
-        let names: Vec<&str> = read.chain([name]).collect();
+        let made = read.chain([name]).filter(|_| has_made_it);
+        let names: Vec<&str> = made.chain(got.iter().map(String::as_str)).collect();
         let is_hers = |there: &Ctx<'_>| {
             names.iter().any(|it| rests::is_entered_for_initiator(there, it, u64::MAX))
         };
-        visit.called.iter().any(|child| inside(ctx, *child, is_hers) == Some(true))
+        !names.is_empty()
+            && visit.called.iter().any(|child| inside(ctx, *child, is_hers) == Some(true))
     })
 }
 

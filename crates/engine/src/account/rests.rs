@@ -64,13 +64,15 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
         || locals::is_guarded_as_local(ctx, node, name)
 }
 
-/// True if a variable was entered before a revision in a task of the initiator, here or in a called instance.
+/// True if a task of the initiator has asked for a variable or has sent it before a revision, here or in a called
+/// instance.
 pub(super) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, until: u64) -> bool {
-    let changes = ctx.state().account().changes_at(0).take_while(|it| it.0 < until).map(|it| it.1);
-    let of_name = changes.filter(|it| it.before.iter().any(|it| &*it.0 == name));
-    of_name.filter_map(|it| it.writer.as_ref()).any(|it| {
-        it.is_hers || (it.person.is_empty() && called::was_entered_in(ctx, it.vote, name))
-    })
+    let asks = |node| rules_of(ctx, node).fields.named.get(name).is_some_and(|it| it.may_write());
+    let is_here = ctx.state().account().request().is_some_and(|it| {
+        it.sent.get(name).is_some_and(|at| *at < until)
+            || it.tasks.iter().any(|(node, at)| *at < until && asks(*node))
+    });
+    is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
 }
 
 /// True if a node guards a variable, or a field that it is calculated from.

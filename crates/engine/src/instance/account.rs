@@ -25,6 +25,7 @@ mod changes;
 mod imported;
 mod people;
 mod renumber;
+mod request;
 mod rule_book;
 
 pub(crate) use changes::{Change, Occasion, is_digest, kept};
@@ -89,6 +90,7 @@ struct Seldom {
     /// Who returns, if a decision in their task would be a new submit. Their changes count as one.
     returner: Option<Writer>,
     people: people::People,
+    request: request::Request,
     imported: Option<ImportOrigin>,
     rules: Option<Arc<rule_book::RuleBook>>,
 }
@@ -320,6 +322,12 @@ impl Instance {
                 self.account.rested_at = revision;
             }
             Event::Back(event) => self.enter_move(event),
+            Event::Variable(VariableEvent::Set(it)) => {
+                self.account.enter_sent(it.variables.keys(), revision)
+            }
+            Event::Variable(VariableEvent::LocalsSet(it)) => {
+                self.account.enter_sent(it.variables.keys(), revision)
+            }
             _ => {}
         }
     }
@@ -535,6 +543,10 @@ impl Instance {
         };
         if writer.is_submit {
             self.account.submitted_at = self.revision;
+        }
+        if writer.is_hers {
+            let node = self.activities[&task].element;
+            self.account.seldom().request.tasks.entry(node).or_insert(writer.vote);
         }
         let is_for_her = writer.is_submit || self.is_initiators(item, by);
         if let Some(person) = by.filter(|_| is_for_her && by != self.initiator()) {

@@ -385,3 +385,27 @@ fn a_guard_of_everything_covers_her_offered_task_and_what_is_mapped_out_of_it() 
         assert_eq!(after(family, &acts), "a", "{act}");
     }
 }
+
+#[test]
+fn a_guard_of_all_covers_what_the_initiator_has_confirmed_or_left_empty() {
+    let behind =
+        "user a who=cfo +guarded=* -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e";
+    for (field, prefilled, sent, wanted) in [
+        ("", "$iban=DE1", "$iban=DE1", "a"),
+        ("field=iban:required", "$iban=DE1", "", "a"),
+        ("field=iban:write", "", "", "a"),
+        ("field=iban:read", "$iban=DE1", "", "pay"),
+    ] {
+        let hers = format!("user d assignee=ines {field}");
+        for (step, member) in
+            [(format!("{hers} -> a\nflow m -> d"), 0), ("CALL\nflow m -> c\nflow c -> a".into(), 1)]
+        {
+            let caller = format!("start s -> m\nuser m who=mia\n{step}\n{behind}");
+            let mut family = Family::start(&caller, &format!("start s -> d\n{hers} -> e\nend e"));
+            family.caller(&format!("complete m user=mia {prefilled}"));
+            family.run(member, &format!("complete d user=ines {sent}"));
+            family.caller("complete a user=cfo; complete b user=bob $iban=DE2");
+            assert_eq!(family.state(), wanted, "{field} {sent} {member}");
+        }
+    }
+}

@@ -27,6 +27,7 @@ impl Account {
             seldom.asked_again =
                 seldom.asked_again.iter().filter_map(|it| new.element(*it)).collect();
             seldom.people.renumber(new);
+            seldom.request.renumber(new);
         }
     }
 }
