@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::{
-    Entry, Point, called, calls, can_approve, copies, debts, elsewhere, interrupted, locals,
-    open_work, pays, recount, refusals, rests, tokens, waivers, way,
+    Entry, Point, called, calls, can_approve, copies, debts, dropped, elsewhere, interrupted,
+    locals, open_work, pays, recount, refusals, rests, tokens, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -23,6 +23,7 @@ use crate::key::LocalId;
 pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let mut found = recount::unearned(ctx, to);
     found.extend(waivers::outdated(ctx, to));
+    found.extend(dropped::owed(ctx));
     if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
         return found;
     }

@@ -28,6 +28,7 @@ pub(crate) mod refused_ends;
 pub(crate) mod elsewhere;
 pub(crate) mod open_work;
 mod debts;
+mod dropped;
 pub(crate) mod recount;
 pub(crate) mod last_check;
 pub(crate) mod waivers;
@@ -156,6 +157,11 @@ impl Entry {
             DebtKind::Decision if waivers::is_of_detour(ctx, self) => {
                 format!(
                     "an administrator sent the request to {node}, and going back has undone that"
+                )
+            }
+            DebtKind::Decision if self.retry.is_some() && !names.is_empty() => {
+                format!(
+                    "{node} was to be asked again, and only a change of {names} has left it out"
                 )
             }
             DebtKind::Decision => format!("{node} lacks the approval{of}"),

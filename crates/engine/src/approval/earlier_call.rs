@@ -93,9 +93,14 @@ fn calls_in(
 }
 
 /// A node in another instance of the same process, which may have another version.
-fn same_node(from: &Ctx<'_>, node: ElementIndex, to: &Ctx<'_>) -> Option<ElementIndex> {
+pub(crate) fn same_node(from: &Ctx<'_>, node: ElementIndex, to: &Ctx<'_>) -> Option<ElementIndex> {
     let is_same = from.state().definition().key == to.state().definition().key;
     to.model.definition().find(&from.element(node).id).filter(|_| is_same)
+}
+
+/// Reads the instance that this one replaces within the same round.
+pub(crate) fn in_last<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>) -> T) -> Option<T> {
+    called::inside(ctx, *Earlier::of(ctx).filter(|it| it.is_same_round)?.instances.first()?, read)
 }
 
 /// A called instance starts. It gets the temporary steps of the one before.

@@ -68,11 +68,11 @@ pub(crate) fn may_have_forgotten_one(ctx: &Ctx<'_>, task: LocalId) -> bool {
         || earlier_call::any_at(ctx, node, forgets)
 }
 
-fn refuses(decision: &Transition) -> bool {
+pub(crate) fn refuses(decision: &Transition) -> bool {
     decision.decision.as_deref().is_some_and(is_refusal)
 }
 
-fn is_undone_by_engine(decision: &Transition) -> bool {
+pub(crate) fn is_undone_by_engine(decision: &Transition) -> bool {
     decision.undone.as_ref().is_some_and(|it| {
         it.operation == UndoneBy::Back(BackKind::Return)
             && it.operator.as_deref().is_none_or(str::is_empty)

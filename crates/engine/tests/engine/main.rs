@@ -16,6 +16,7 @@ mod ad_hoc_debts;
 mod thrown_payments;
 mod begun_anew;
 mod tied_branches;
+mod dropped_nodes;
 mod guarded_results;
 mod skipped_rounds;
 mod derived_values;

@@ -1,0 +1,142 @@
+//! When the engine goes back by itself, the lines choose again, with the present values. Somebody may have changed an
+//! unguarded one behind them. That does not take away a node that had refused, or that guards another change.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind, SubProcessKind};
+
+use super::recount::Retry;
+use super::{Entry, Point, called, can_reach, choices, rests, still_to_come, tokens, waivers};
+use crate::approval::earlier_call;
+use crate::approval::lost_refusals::{is_undone_by_engine, refuses};
+use crate::ctx::Ctx;
+use crate::event::{Automatic, DebtKind};
+use crate::instance::{Instance, Visit};
+use crate::model;
+
+/// The id of a debt that comes from an earlier instance of the same call.
+const OF_EARLIER_CALL: u64 = 1;
+
+/// What people have said at a node before the engine undid it.
+#[derive(Clone, Copy)]
+struct Say {
+    at: u64,
+    undone_at: u64,
+    has_refusal: bool,
+}
+
+/// The debts for such nodes.
+pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
+    let state = ctx.state();
+    let own = says(ctx).into_iter().filter_map(|(node, say)| {
+        let changed = rests::changed(state, Instance::ROOT_BRANCH, say.at, say.at);
+        let concerns = changed.iter().any(|it| choices::concerns(ctx, node, &it.name, false));
+        (say.has_refusal || concerns).then(|| (node, say.undone_at, loose_changes(ctx, node, say)))
+    });
+    let found = own.chain(of_earlier_call(ctx)).filter_map(|(node, id, mut names)| {
+        names.retain(|it| may_turn(ctx, node, it));
+        let is_owed = (!names.is_empty() || is_ad_hoc(ctx, node))
+            && is_left_out(ctx, node)
+            && !state.account().is_passed_over_since(node, id)
+            && !waivers::covers(ctx, DebtKind::Decision, id);
+        let names = names.iter().map(ToString::to_string).collect();
+        let entry = || Entry::without_visit(DebtKind::Decision, state, node, id);
+        is_owed.then(|| Entry { names, retry: Some(Retry::Impossible), ..entry() })
+    });
+    found.collect()
+}
+
+/// The nodes whose last say the engine has undone since the last new submit.
+fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
+    let (state, account, mut found) = (ctx.state(), ctx.state().account(), BTreeMap::new());
+    for node in account.asked_again() {
+        if let Some(((_, undone_at), opening)) = state.lost_say_at(node).zip(account.opening(node))
+        {
+            found.insert(node, Say { at: opening.at, undone_at, has_refusal: false });
+        }
+    }
+    for vote in state.decisions() {
+        let earlier = found.remove(&vote.element);
+        if let Some(undone) = vote.undone.as_ref().filter(|_| is_undone_by_engine(vote)) {
+            let say = Say { at: vote.revision, undone_at: undone.revision, has_refusal: false };
+            let say = earlier.filter(|it| it.undone_at == say.undone_at).unwrap_or(say);
+            found
+                .insert(vote.element, Say { has_refusal: say.has_refusal || refuses(vote), ..say });
+        }
+    }
+    found.retain(|_, it| it.undone_at > account.submitted_at());
+    found
+}
+
+/// The variables that people have changed between the opening of a node and its undoing.
+fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<str>> {
+    let (state, opening) = (ctx.state(), ctx.state().account().opening(node).unwrap_or_default());
+    let opened = if opening.at <= say.at { opening.at } else { opening.chosen_before };
+    let changes = state.account().changes_at(opened).take_while(|it| it.0 < say.undone_at);
+    let written = changes.filter(|it| it.1.is_by_person()).flat_map(|it| &it.1.before);
+    let written = BTreeSet::from_iter(written.map(|it| &it.0));
+    let changed = rests::changed(state, Instance::ROOT_BRANCH, opened, 0).into_iter();
+    changed.filter(|it| !it.is_by_submit && written.contains(&it.name)).map(|it| it.name).collect()
+}
+
+/// The same for the instance that this one replaces, with the changes that people have made in the caller.
+fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<(ElementIndex, u64, BTreeSet<Arc<str>>)> {
+    let Some(parent) = ctx.state().parent() else { return Vec::new() };
+    let is_loose = |name: &Arc<str>| {
+        let is_loose = |caller: &Ctx<'_>| {
+            let (state, at) = (caller.state(), caller.state().changed_at(name));
+            state.was_set_by_person(name)
+                && at < state.account().cut_at()
+                && !state.writer_of(name).is_some_and(|it| it.is_submit)
+                && !choices::is_guarded(caller, name)
+        };
+        called::inside(ctx, parent.instance, is_loose) == Some(true)
+    };
+    let read = |there: &Ctx<'_>| {
+        let [then, now] = [there, ctx].map(|it| it.state().variables());
+        let changed = now.iter().filter(|it| then.get(it.0) != Some(it.1)).map(|it| it.0.clone());
+        let changed = BTreeSet::from_iter(changed);
+        let mut nodes = BTreeSet::new();
+        for vote in there.state().decisions() {
+            let node = earlier_call::same_node(there, vote.element, ctx);
+            let guards = |node| changed.iter().any(|it| choices::concerns(ctx, node, it, false));
+            nodes.extend(node.filter(|it| refuses(vote) || guards(*it)));
+        }
+        let loose = BTreeSet::from_iter(changed.into_iter().filter(is_loose));
+        Vec::from_iter(nodes.into_iter().map(|it| (it, OF_EARLIER_CALL, loose.clone())))
+    };
+    earlier_call::in_last(ctx, read).unwrap_or_default()
+}
+
+/// True for a variable that nobody guards and the file does not compute, if it chooses at or before a node.
+fn may_turn(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let definition = ctx.model.definition();
+    let choosers = ctx.model.made_of(name).into_iter().flat_map(|it| ctx.model.choosing_by(&it));
+    definition.elements.iter().flat_map(model::results).all(|it| it != name)
+        && !choices::is_guarded(ctx, name)
+        && can_reach(definition, choosers.map(Point::In), None).contains(&Point::In(node))
+}
+
+/// True in an ad-hoc sub-process, where people choose what is done.
+fn is_ad_hoc(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    ctx.element(node).parent.is_some_and(|it| {
+        matches!(
+            ctx.element(it).kind,
+            ElementKind::SubProcess { kind: SubProcessKind::AdHoc(_), .. }
+        )
+    })
+}
+
+/// True if the flow has gone past a node of its main way, or has skipped it.
+fn is_left_out(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let state = ctx.state();
+    let is_skip = |it: &Visit| match &it.done {
+        Some(done) => done.automatic == Some(Automatic::Skipped),
+        None => it.left > 0 && it.called.is_empty() && it.region.is_none(),
+    };
+    let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
+    ctx.model.is_main(node)
+        && state.visits_that_stand().iter().all(|it| it.1.element != node || is_skip(it.1))
+        && !still_to_come(ctx.model.definition(), &places).contains(&node)
+}

@@ -1,0 +1,100 @@
+//! A way that is walked again does not lose a node because somebody has changed an unguarded value behind it.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const BY_KIND: &str =
+    "xor g -> a [= kind = \"it\"], m default\nuser a who=cfo +guarded=amount -> m";
+const PAY: &str = "job pay pays=true -> e\nend e";
+const LEFT_OUT: &str = "a was to be asked again, and only a change of kind has left it out";
+const ADMIN: &str = "user=root groups=admin reason=so";
+
+fn started(caller: &str, called: &str) -> Family {
+    let mut family = Family::of(caller, called);
+    family.members[0].may_stop = true;
+    family.caller("start by=ines $amount=100 $kind=it");
+    family
+}
+
+fn stops(family: &Family) -> String {
+    let incidents = family.members.iter().flat_map(|it| it.instance.incidents().values());
+    incidents.map(|it| it.message.as_str()).collect()
+}
+
+#[test]
+fn a_guard_is_not_left_out_on_the_second_way() {
+    let inner = format!("start ps -> g\n{BY_KIND}\nend m");
+    let skips = "and p -> a, t\nuser a who=cfo +guarded=amount +autoSkip==kind!=\"it\" -> j
+        task t -> j\nand j -> z";
+    let call = "<callActivity id=\"p\"><extensionElements><zeebe:calledElement processId=\"child\"/>\
+        </extensionElements></callActivity>\nflow p -> z";
+    for part in [&format!("sub p -> z {{\n{inner}\n}}"), skips, call] {
+        for (changes, wanted) in [("$kind=office", ""), ("$kind=office $amount=900", LEFT_OUT)] {
+            let caller = format!("start s -> p\n{part}\nuser z who=zed -> pay\n{PAY}");
+            let mut family = started(&caller, &inner);
+            family.child("complete a user=cfo");
+            family.caller(&format!("complete z user=zed {changes}"));
+            if family.state() == "z" {
+                family.caller("complete z user=zed");
+            }
+            says(&stops(&family), wanted);
+            assert_eq!(family.state() == "pay", wanted.is_empty(), "{part} {changes}");
+        }
+    }
+}
+
+#[test]
+fn a_guarded_or_submitted_choice_may_leave_the_guard_out() {
+    for (guarded, changes, is_paid) in [
+        ("amount", "complete z user=zed", false),
+        ("amount,kind", "complete z user=zed", true),
+        ("amount", "return z user=zed to=initiator; complete s user=ines", true),
+    ] {
+        let caller = format!(
+            "start s -> k\nuser k who=kim +guarded={guarded} -> g\n{BY_KIND}
+            xor m -> z\nuser z who=zed -> pay\n{PAY}"
+        );
+        let mut family = started(&caller, IDLE);
+        family.caller("complete k user=kim; complete a user=cfo");
+        family.caller(&format!("{changes} $kind=office $amount=900"));
+        family.caller("complete k user=kim; complete z user=zed");
+        assert_eq!(family.state() == "pay", is_paid, "{guarded} {changes}");
+        if !is_paid {
+            family.caller(&format!("reroute from=pay to=a {ADMIN}"));
+            family.caller("complete a user=cfo; complete z user=zed");
+            assert_eq!(family.state(), "pay");
+        }
+    }
+}
+
+#[test]
+fn a_reject_is_not_left_out_on_the_second_way() {
+    let caller = format!(
+        "start s -> k\nuser k who=kim +guarded=amount -> g\nor g -> a [= kind = \"it\"], l [= true]
+        user a who=law -> j\nuser l who=lou -> j\nor j -> x
+        xor x -> no [= decision = \"reject\"], pay default\nend no outcome=no rejected\n{PAY}"
+    );
+    for (word, wanted) in [("reject", LEFT_OUT), ("approve", "pay")] {
+        let mut family = started(&caller, IDLE);
+        family.caller(&format!("complete k user=kim; complete a user=law decision={word}"));
+        family.caller("complete l user=lou $amount=101 $kind=office");
+        family.caller("complete k user=kim; complete l user=lou");
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
+fn an_ad_hoc_sub_process_that_begins_anew_owes_its_guard() {
+    let caller = format!(
+        "start s -> h\n<adHocSubProcess id=\"h\">\nuser a who=cfo +guarded=amount\nuser l who=law
+        </adHocSubProcess>\nflow h -> z\nuser z who=zed -> pay\n{PAY}"
+    );
+    for (node, person, wanted) in [("l", "law", "a lacks the approval"), ("a", "cfo", "pay")] {
+        let mut family = started(&caller, IDLE);
+        family.caller("ad-hoc h start=a; complete a user=cfo; complete z user=zed $amount=900");
+        family.caller(&format!("ad-hoc h start={node}; complete {node} user={person}"));
+        family.caller("complete z user=zed");
+        says(&family.state(), wanted);
+    }
+}
