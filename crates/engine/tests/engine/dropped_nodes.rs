@@ -6,7 +6,7 @@ use crate::owed_people::says;
 
 const BY_KIND: &str =
     "xor g -> a [= kind = \"it\"], m default\nuser a who=cfo +guarded=amount -> m";
-const PAY: &str = "job pay pays=true -> e\nend e";
+const PAY: &str = "job pay pays=true -> e\nend e outcome=ok";
 const LEFT_OUT: &str = "a was to be asked again, and only a change of kind has left it out";
 const ADMIN: &str = "user=root groups=admin reason=so";
 
