@@ -19,7 +19,7 @@ use expr::Value;
 use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
 use super::interrupted::left_behind::LeftBehind;
-use super::{Entry, calls, copies, rests, times, way};
+use super::{Entry, calls, copies, locals, rests, times, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -342,7 +342,8 @@ impl<'w, 'a> Walk<'w, 'a> {
         now.extend(self.values.known());
         for asked in ctx.model.asks_at(element).chain(times::of(ctx, element)) {
             let with = |more| evaluate::value_with(ctx, branch, asked, more).ok();
-            let is_unknown = ctx.model.has_bean_call(asked);
+            let is_unknown =
+                ctx.model.has_bean_call(asked) || locals::reads_ended(ctx, branch, element, asked);
             let differs = |it: &Stale| is_unknown || !it.is_known() || with(&now) != with(&then);
             causes.extend(self.values.cause(ctx.model.read_by(asked)).filter(differs));
         }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Mapping, Repeat, Text};
+use bpmn::{ElementIndex, ElementKind, Expression, Mapping, Repeat, Text};
 use expr::Value;
 
 use super::words::is_approval;
@@ -39,6 +39,42 @@ pub(super) fn holder_on_way(state: &Instance, (branch, at): (LocalId, u64), name
         holder = Some(outer);
     }
     holder.unwrap_or(Holder::Region(Instance::ROOT_REGION))
+}
+
+/// True if an expression of a node reads a local variable that has ended with its run or sub-process. Then nobody
+/// can compute it again.
+pub(super) fn reads_ended(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    it: &Expression,
+) -> bool {
+    let inputs = &ctx.element(node).extras().inputs;
+    let mut read = ctx.model.read_by(it).chain(ctx.model.read_by_mappings(inputs));
+    read.any(|name| {
+        let mut drawn = ctx.model.around(node).flat_map(|it| model::locals(ctx.element(it)));
+        let is_made = inputs.iter().any(|it| it.target == [&**name]);
+        !is_made && drawn.any(|it| **it == **name) && ctx.state().variable(branch, name).is_none()
+    })
+}
+
+/// True if a variable that a visit has read is a local one of its run, and only other runs have set theirs since.
+pub(super) fn is_of_other_runs(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, name: &str) -> bool {
+    let state = ctx.state();
+    let is_local = state.holder_around(branch, name).is_none();
+    let mut repeats =
+        ctx.model.around(visit.element).filter_map(|it| ctx.element(it).extras().repeat.as_ref());
+    let is_item = |it: &Repeat| matches!(it, Repeat::MultiInstance(it) if it.element_variable.as_deref() == Some(name));
+    let is_own = |holder: Holder| {
+        state.branches_around(branch).any(|it| match holder {
+            Holder::Region(Instance::ROOT_REGION) => is_local,
+            Holder::Region(region) => state.branch(it).region == region,
+            Holder::Branch(own) => own == it,
+        })
+    };
+    let mut changes = state.account().changes_since(visit.gave.max(visit.left));
+    repeats.any(|it| is_local || is_item(it))
+        && !changes.any(|it| is_own(it.holder) && it.before.iter().any(|it| &*it.0 == name))
 }
 
 /// The variable for the item of a run, if the collection of an element is made of a variable.

@@ -165,7 +165,9 @@ pub(crate) fn of_choice_among(
             evaluate::value_with(ctx, branch, asked, &more).ok()
         };
         let is_same = || with(&then).is_some_and(|then| Some(then) == with(&Variables::new()));
-        if !read.is_empty() && (ctx.model.has_bean_call(asked) || !is_same()) {
+        let is_unknown =
+            || ctx.model.has_bean_call(asked) || locals::reads_ended(ctx, branch, node, asked);
+        if !read.is_empty() && (is_unknown() || !is_same()) {
             names.extend(read.into_iter().cloned());
         }
     }

@@ -98,3 +98,44 @@ fn an_ad_hoc_sub_process_that_begins_anew_owes_its_guard() {
         says(&family.state(), wanted);
     }
 }
+
+/// Runs a sub-process for each of `items`, one after the other, before Zed decides.
+fn for_each_item(inside: &str) -> Family {
+    let caller = format!(
+        "start s -> p\n<subProcess id=\"p\"><multiInstanceLoopCharacteristics isSequential=\"true\">\
+        <extensionElements><zeebe:loopCharacteristics inputCollection=\"= items\" inputElement=\"it\"/>\
+        </extensionElements></multiInstanceLoopCharacteristics>
+        start ps -> b\n{inside}\nend pe\n</subProcess>\nflow p -> z\nuser z who=zed -> pay\n{PAY}"
+    );
+    let mut family = Family::of(&caller, IDLE);
+    family.caller("start by=ines $rate=1 $items=[100,200]");
+    family
+}
+
+#[test]
+fn a_skip_that_has_read_the_item_of_an_ended_run_is_judged_again() {
+    for (rate, wanted) in [(1, "pay"), (2, "z"), (200, "b")] {
+        let mut family = for_each_item("user b who=cfo +guarded=rate +autoSkip==it*rate<500 -> pe");
+        family.caller(&format!("complete z user=zed $rate={rate}"));
+        assert_eq!(family.state(), wanted, "{rate}");
+        if wanted == "z" {
+            family.caller("complete z user=zed");
+            assert_eq!(family.state(), "pay");
+        }
+    }
+}
+
+#[test]
+fn the_item_of_a_later_run_does_not_outdate_the_choice_of_an_earlier_one() {
+    for (item, person) in [(300, None), (900, Some("cfo"))] {
+        let mut family =
+            for_each_item("xor b -> g [= it > 500], pe default\nuser g who=cfo +guarded=it -> pe");
+        family.caller("return z user=zed to=initiator");
+        family.caller(&format!("complete s user=ines $items=[100,{item}]"));
+        if let Some(person) = person {
+            family.caller(&format!("complete g user={person}"));
+        }
+        family.caller("complete z user=zed");
+        assert_eq!(family.state(), "pay", "{item}");
+    }
+}
