@@ -3,14 +3,14 @@
 use bpmn::{Definition, ElementIndex, FlowIndex};
 
 use super::trail::is_result;
-use super::{Point, can_approve, refusals, way, words};
+use super::{Point, calls, can_approve, can_reach, refusals, way, words};
 use crate::ctx::Ctx;
 use crate::is_refusal;
 use crate::key::LocalId;
 
 /// The lines that a branch takes, of those that are true. If some of them carry such a decision to a rejected end
 /// or back to its node, it leaves out those that never ask for a result: they are the way of an approval. Only if
-/// an approval has a line of its own are they meant for both.
+/// an approval has a line of its own are they meant for both, unless they lead to a payment.
 pub(crate) fn to_take(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -28,15 +28,20 @@ pub(crate) fn to_take(
     };
     let (own, blind): (Vec<_>, Vec<_>) = flows.iter().partition(|it| asks(it));
     let leaves_default = blind.iter().all(|it| condition(it).is_none());
-    let is_carried = |node: ElementIndex| {
-        let is_for_approval = |flow: &FlowIndex| {
-            (asks(flow) || (source.default_flow == Some(*flow) && leaves_default))
-                && leads_on(definition, *flow, node)
+    let mut carried = if own.is_empty() { Vec::new() } else { objecting(ctx, branch) };
+    carried.retain(|node| way::way_of_refusal(definition, &own, *node).is_some());
+    let is_for_both = |flow: FlowIndex, node: ElementIndex| {
+        let is_for_approval = |it: &FlowIndex| {
+            (asks(it) || (source.default_flow == Some(*it) && leaves_default))
+                && leads_on(definition, *it, node)
         };
-        way::way_of_refusal(definition, &own, node).is_some()
-            && !source.outgoing.iter().any(is_for_approval)
+        let behind = can_reach(definition, [Point::In(definition.flow(flow).target)], Some(node));
+        source.outgoing.iter().any(is_for_approval)
+            && !behind.into_iter().any(|it| calls::leads_to_payment(ctx, it.element()))
     };
-    if !own.is_empty() && objecting(ctx, branch).into_iter().any(is_carried) { own } else { flows }
+    let is_taken =
+        |it: &FlowIndex| own.contains(it) || carried.iter().all(|node| is_for_both(*it, *node));
+    flows.iter().copied().filter(is_taken).collect()
 }
 
 /// The nodes on the way to a branch whose refusal stands, or whose word is no plain yes.

@@ -498,3 +498,15 @@ fn a_waiver_names_the_refusal_in_an_open_task_or_call() {
         }
     }
 }
+
+#[test]
+fn a_reject_on_its_own_line_takes_no_line_to_a_payment() {
+    let caller = "start s -> a\nuser a who=mgr -> o
+        or o -> n [= decision = \"reject\"], c [= decision = \"approve\" and amount > 1000], pay [= amount <= 1000]
+        end n rejected outcome=no\nuser c who=cfo -> pay\njob pay pays=true -> e\nend e outcome=ok";
+    for (word, wanted) in [("reject", "rejected no"), ("approve", "pay")] {
+        let mut family = Family::start(caller, CFO);
+        family.caller(&format!("complete a user=mgr decision={word}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
