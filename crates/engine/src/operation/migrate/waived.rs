@@ -59,7 +59,9 @@ pub(super) fn tell(ctx: &mut Ctx<'_>, by: &str, waivers: Vec<Waiver>) {
 /// The nodes whose new lines read only what the old ones have read, and choose as those did.
 fn choosing_as_before(ctx: &Ctx<'_>) -> Nodes {
     let (mut same, mut other) = (Nodes::new(), Nodes::new());
-    for (branch, visit) in ctx.state().visits_that_stand() {
+    let (state, branches) = (ctx.state(), ctx.state().branches_that_stand().into_iter());
+    let visits = branches.flat_map(|id| state.branch(id).path.iter().map(move |it| (id, it)));
+    for (branch, visit) in visits {
         let Some(choice) = &visit.decision else { continue };
         let is_same = choices::read_at(ctx, visit.element).all(|it| choice.inputs.contains_key(it))
             && !choices::would_differ(ctx, branch, visit);
