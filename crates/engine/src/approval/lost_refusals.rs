@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::{earlier_call, rules_of, vote};
 use crate::ctx::Ctx;
+use crate::element::repetition;
 use crate::event::{BackKind, UndoneBy};
 use crate::instance::{Instance, ItemState, Transition};
 use crate::key::LocalId;
@@ -17,7 +18,8 @@ pub(crate) fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
     let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
     let is_again = state.account().asked_again().any(|it| it == open.element);
     let is_of_round = |it: &&Transition| {
-        it.revision > open.revision || (is_again && (is_undone_by_engine(it) || !refuses(it)))
+        let is_here = state.task(task).is_some_and(|task| task.items.contains_key(&it.task));
+        is_here || (is_again && (is_undone_by_engine(it) || !refuses(it)))
     };
     let own = state.decisions().iter().filter(|it| it.element == open.element).filter(is_of_round);
     let earlier = earlier_call::decisions_at(ctx, open.element);
@@ -33,7 +35,8 @@ pub(crate) fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
     objectors
 }
 
-/// The pending work items that stand for a lost refusal. Other items stand in for an objector who has none.
+/// The pending work items that stand for a lost refusal. Other items stand in for an objector who has none, unless
+/// that may be in another run.
 pub(crate) fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
     let (state, people) = (ctx.state(), objectors(ctx, task));
     let items = state.task(task).into_iter().flat_map(|it| &it.items);
@@ -41,7 +44,10 @@ pub(crate) fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
         items.filter(|it| it.1.is_pending()).partition(|(id, item)| {
             item.owner().is_some_and(|it| people.contains(it)) || state.account().has_objected(**id)
         });
-    found.extend(others.into_iter().take(people.len().saturating_sub(found.len())));
+    let open = &state.activities()[&task];
+    if !repetition::is_run(state, open.branch, open.element) {
+        found.extend(others.into_iter().take(people.len().saturating_sub(found.len())));
+    }
     found.into_iter().map(|it| *it.0).collect()
 }
 
