@@ -240,14 +240,16 @@ fn a_change_with_the_initiators_return_is_a_new_submit() {
 #[test]
 fn a_reject_in_one_run_is_no_lost_reject_of_another() {
     let process = "start s -> b
-        <userTask id=\"b\" quorate:assignee=\"= it\"><multiInstanceLoopCharacteristics><extensionElements>\
+        <userTask id=\"b\" quorate:assignee=\"= it\"><extensionElements><quorate:approval onReject=\"line\"/>\
+        </extensionElements><multiInstanceLoopCharacteristics><extensionElements>\
         <zeebe:loopCharacteristics inputCollection=\"= people\" inputElement=\"it\"/></extensionElements>\
-        <completionCondition>= decision = \"approve\"</completionCondition></multiInstanceLoopCharacteristics></userTask>
+        <completionCondition>= nrOfCompletedInstances = 2</completionCondition>\
+        </multiInstanceLoopCharacteristics></userTask>
         flow b -> z\nuser z -> e\nend e";
     let mut family = Family::of(process, IDLE);
     family.caller("start by=ines $people=[\"ann\",\"bob\",\"cy\"]");
-    family.caller("complete b user=ann decision=reject");
-    let printed = family.caller("complete b user=bob decision=approve");
+    family.caller("complete #8 user=ann decision=reject");
+    let printed = family.caller("complete #10 user=bob");
     assert!(!printed.contains("decided reject"), "{printed}");
     assert_eq!(family.state(), "z");
 }
