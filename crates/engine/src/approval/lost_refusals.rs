@@ -37,7 +37,7 @@ pub(crate) fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
 
 /// The pending work items that stand for a lost refusal. Other items stand in for an objector who has none, unless
 /// that may be in another run.
-pub(crate) fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
+fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
     let (state, people) = (ctx.state(), objectors(ctx, task));
     let items = state.task(task).into_iter().flat_map(|it| &it.items);
     let (mut found, others): (Vec<_>, Vec<_>) =
@@ -49,6 +49,11 @@ pub(crate) fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
         found.extend(others.into_iter().take(people.len().saturating_sub(found.len())));
     }
     found.into_iter().map(|it| *it.0).collect()
+}
+
+/// True if a refusal is lost at the node of a task, even if no work item stands for it.
+pub(crate) fn has_one(ctx: &Ctx<'_>, task: LocalId) -> bool {
+    !objectors(ctx, task).is_empty() || !objecting(ctx, task).is_empty()
 }
 
 /// The word of an open task if silence approves. Whoever has rejected other values, and has not answered since, still

@@ -162,7 +162,7 @@ fn who_must_decide(ctx: &Ctx<'_>, id: LocalId, rules: &Approval) -> Option<&'sta
     let returns = task.items.values().any(|it| vote::wants_return(rules, it));
     if words::signs_approvals(rules) {
         Some("an approval needs a signature")
-    } else if returns || !lost_refusals::objecting(ctx, id).is_empty() {
+    } else if returns || lost_refusals::has_one(ctx, id) {
         Some("somebody who has refused has not decided again")
     } else if lost_refusals::may_have_forgotten_one(ctx, id) {
         Some("somebody may have refused the earlier values")
