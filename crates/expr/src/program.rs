@@ -170,8 +170,16 @@ impl Program {
         found
     }
 
-    /// The texts that are written in the expression as values, and not as the key of an entry or a call.
+    /// The texts among its [constants](Self::constants).
     pub fn texts(&self) -> impl Iterator<Item = &str> {
+        self.constants().filter_map(|it| match it {
+            Value::String(text) => Some(&**text),
+            _ => None,
+        })
+    }
+
+    /// What is written in the expression as a value, and not as the key of an entry or a call.
+    pub fn constants(&self) -> impl Iterator<Item = &Value> {
         let keys = self.nodes.iter().filter_map(|node| match node {
             Node::Index { index, .. } => Some(*index),
             Node::Method { method: Method::Bean, arguments } => arguments.first().copied(),
@@ -179,7 +187,7 @@ impl Program {
         });
         let keys: BTreeSet<NodeId> = keys.collect();
         (0..).zip(self.nodes.iter()).filter_map(move |(id, node)| match node {
-            Node::Literal(Value::String(text)) if !keys.contains(&id) => Some(&**text),
+            Node::Literal(value) if !keys.contains(&id) => Some(value),
             _ => None,
         })
     }

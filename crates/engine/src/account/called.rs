@@ -10,7 +10,8 @@ use bpmn::{CallActivity, Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::refusals::Read;
-use super::trail::{Trail, has_fallen_through, is_told_apart};
+use super::shared_lines::has_fallen_through;
+use super::trail::{Trail, is_told_apart};
 use super::{
     Entry, Point, calls, can_reach, choices, copies, refusals, refused_ends, rests, way, words,
 };
@@ -156,12 +157,14 @@ fn first_reading(
                 }
             }
         }
-        trail.is_read(ctx, spot, node) || tells(ctx, spot, node, &ends)
+        let reading = || trail.conditions(at_place(readers, Point::Out(visit.element)), |_| true);
+        (trail.is_read(ctx, spot, node) || tells(ctx, spot, &ends))
+            && !has_fallen_through(ctx, spot, node, &reading(), &ends[1..])
     })
 }
 
 /// True if the lines of a visit have seen the first of these ends, and tell it from the others.
-fn tells(ctx: &Ctx<'_>, spot: Spot, call: ElementIndex, ends: &[Variables]) -> bool {
+fn tells(ctx: &Ctx<'_>, spot: Spot, ends: &[Variables]) -> bool {
     let visit = spot.visit(ctx.state());
     let Some(choice) = &visit.decision else { return false };
     let mut seen = ends[0].iter().filter_map(|(name, own)| Some(choice.inputs.get(name)? == own));
@@ -173,7 +176,6 @@ fn tells(ctx: &Ctx<'_>, spot: Spot, call: ElementIndex, ends: &[Variables]) -> b
     };
     seen.next() == Some(true)
         && seen.all(|it| it)
-        && !has_fallen_through(ctx, visit.element, choice, call)
         && is_told_apart(ctx, visit, ends[1..].iter().map(chooses_otherwise))
 }
 

@@ -26,8 +26,8 @@ use crate::rejection::Rejection;
 
 pub(crate) use own_values::inputs;
 pub(crate) use results::{
-    computes, has_guards, is_named_by_called, is_named_by_callers, keeps, leads_to_payment,
-    records_work,
+    computes, has_guards, is_any_caller, is_named_by_called, is_named_by_callers, keeps,
+    leads_to_payment, records_work,
 };
 
 /// The id of the debt for values that were approved in a caller.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, SubProcessKind};
 
 use super::recount::Retry;
-use super::{Entry, Point, called, can_reach, choices, rests, still_to_come, tokens, waivers};
+use super::{Entry, Point, calls, can_reach, choices, rests, still_to_come, tokens, waivers};
 use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_undone_by_engine, refuses};
 use crate::ctx::Ctx;
@@ -50,10 +50,14 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
 /// The nodes whose last say the engine has undone since the last new submit.
 fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     let (state, account, mut found) = (ctx.state(), ctx.state().account(), BTreeMap::new());
-    for node in account.asked_again() {
-        if let Some(((_, undone_at), opening)) = state.lost_say_at(node).zip(account.opening(node))
-        {
-            found.insert(node, Say { at: opening.at, undone_at, has_refusal: false });
+    // A decision that the instance no longer keeps may be of any age, and a refusal.
+    let forgets = state.decisions_gap() > 0;
+    for (node, (_, undone_at)) in state.lost_says() {
+        let is_again = account.asked_again().any(|it| it == node);
+        if let Some(opening) = account.opening(node).filter(|_| is_again || forgets) {
+            let at = if is_again { opening.at } else { 0 };
+            found
+                .insert(node, Say { at, undone_at, has_refusal: forgets && account.has_refusal() });
         }
     }
     for vote in state.decisions() {
@@ -80,18 +84,16 @@ fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<st
     changed.filter(|it| !it.is_by_submit && written.contains(&it.name)).map(|it| it.name).collect()
 }
 
-/// The same for the instance that this one replaces, with the changes that people have made in the caller.
+/// The same for the instance that this one replaces, with the changes that people have made in a caller.
 fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<(ElementIndex, u64, BTreeSet<Arc<str>>)> {
-    let Some(parent) = ctx.state().parent() else { return Vec::new() };
     let is_loose = |name: &Arc<str>| {
-        let is_loose = |caller: &Ctx<'_>| {
+        calls::is_any_caller(ctx, &|caller| {
             let (state, at) = (caller.state(), caller.state().changed_at(name));
             state.was_set_by_person(name)
                 && at < state.account().cut_at()
                 && !state.writer_of(name).is_some_and(|it| it.is_submit)
                 && !choices::is_guarded(caller, name)
-        };
-        called::inside(ctx, parent.instance, is_loose) == Some(true)
+        })
     };
     let read = |there: &Ctx<'_>| {
         let [then, now] = [there, ctx].map(|it| it.state().variables());

@@ -35,9 +35,7 @@ pub(crate) fn to_take(
             (asks(it) || (source.default_flow == Some(*it) && leaves_default))
                 && leads_on(definition, *it, node)
         };
-        let behind = can_reach(definition, [Point::In(definition.flow(flow).target)], Some(node));
-        source.outgoing.iter().any(is_for_approval)
-            && !behind.into_iter().any(|it| calls::leads_to_payment(ctx, it.element()))
+        source.outgoing.iter().any(is_for_approval) && !leads_to_payment(ctx, flow, node)
     };
     let is_taken =
         |it: &FlowIndex| own.contains(it) || carried.iter().all(|node| is_for_both(*it, *node));
@@ -66,7 +64,14 @@ pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool 
     })
 }
 
+/// True if a line can lead to a payment without passing a node.
+pub(super) fn leads_to_payment(ctx: &Ctx<'_>, flow: FlowIndex, node: ElementIndex) -> bool {
+    let definition = ctx.model.definition();
+    let behind = can_reach(definition, [Point::In(definition.flow(flow).target)], Some(node));
+    behind.into_iter().any(|it| calls::leads_to_payment(ctx, it.element()))
+}
+
 /// True if a line can lead to an approval without passing a node.
-fn leads_on(definition: &Definition, flow: FlowIndex, node: ElementIndex) -> bool {
+pub(super) fn leads_on(definition: &Definition, flow: FlowIndex, node: ElementIndex) -> bool {
     can_approve(definition, Point::In(definition.flow(flow).target), Some(node))
 }

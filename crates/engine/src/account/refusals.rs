@@ -13,7 +13,8 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, FlowIndex, OnReject, Throw, Trigger};
 use expr::Value;
 
-use super::trail::{Trail, has_fallen_through};
+use super::shared_lines::has_fallen_through;
+use super::trail::Trail;
 use super::{
     Entry, Point, called, calls, can_approve, can_reach, concerns_handler, interrupted, tokens, way,
 };
@@ -277,8 +278,9 @@ fn readings(ctx: &Ctx<'_>) -> Vec<Reading> {
         let visit = spot.visit(state);
         let is_left =
             visit.left > 0 || visit.decision.is_some() || state.branch(branch).at.is_over();
-        let (entry, exit) =
-            ((Point::In(visit.element), index), (Point::Out(visit.element), index + 1));
+        // The lines of a fork have not seen what was decided in its branches.
+        let seen = index + usize::from(visit.done.is_some() || !state.forks_at(visit));
+        let (entry, exit) = ((Point::In(visit.element), index), (Point::Out(visit.element), seen));
         for (at, visits) in [entry].into_iter().chain(is_left.then_some(exit)) {
             let is_old = visit.decision.is_some() && state.is_of_earlier_version(visit);
             if is_old || !ctx.model.readers_at(at).is_empty() {
@@ -327,11 +329,14 @@ fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) -> Read {
         // The lines of an earlier version can't be evaluated any more.
         let is_old = state.is_of_earlier_version(visit)
             && [DECISION, DECISIONS].iter().any(|name| choice.inputs.contains_key(*name));
-        if is_old
-            || trail.is_read(ctx, *spot, entry.element)
-            || (!has_fallen_through(ctx, visit.element, choice, entry.element)
-                && tells(ctx, *spot, choice, &node.id, is_last))
-        {
+        let is_shared = || {
+            let reading = trail.conditions(ctx.model.readers_at(*at), |it| it.reads(node, is_last));
+            has_fallen_through(ctx, *spot, entry.element, &reading, &[Variables::new()])
+        };
+        let is_told = || {
+            trail.is_read(ctx, *spot, entry.element) || tells(ctx, *spot, choice, &node.id, is_last)
+        };
+        if is_old || (is_told() && !is_shared()) {
             return Read::At(*spot);
         }
     }

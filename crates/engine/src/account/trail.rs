@@ -17,7 +17,7 @@ use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::flow::route;
 use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES, Visit};
-use crate::is_refusal;
+use crate::model::Role;
 use crate::model::readers::Reader;
 
 /// The variables that were computed from one refusal, and not changed since.
@@ -49,6 +49,16 @@ impl Trail {
 
     pub(super) fn feeds(&self, reader: &Reader) -> bool {
         reader.computed.iter().any(|name| self.0.contains_key(name))
+    }
+
+    /// The conditions among some readers that read the refusal, in these variables or as `reads` says.
+    pub(super) fn conditions<'m>(
+        &self,
+        readers: &'m [Reader],
+        reads: impl Fn(&Reader) -> bool,
+    ) -> Vec<&'m Expression> {
+        let lines = readers.iter().filter(|it| it.role == Role::Line);
+        lines.filter(|it| self.feeds(it) || reads(it)).map(|it| &it.expression).collect()
     }
 
     /// A visit has computed a variable. `results` has the refusal as it could read it there, and then each
@@ -86,7 +96,7 @@ impl Trail {
             seen.is_some_and(|seen| it.values.first() == Some(seen) || !it.values.contains(seen))
         };
         let read: Vec<_> = self.0.iter().filter(has_refusal).collect();
-        if read.is_empty() || has_fallen_through(ctx, visit.element, choice, node) {
+        if read.is_empty() {
             return false;
         }
         if read.iter().any(|it| it.1.values.is_empty()) {
@@ -119,7 +129,7 @@ pub(super) fn is_told_apart(
 }
 
 /// True if the lines that a visit has taken lead to people whom another line would spare. They can overrule.
-fn asks_more(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+pub(super) fn asks_more(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     let (definition, flows) = (ctx.model.definition(), ctx.element(visit.element).outgoing.iter());
     let is_taken = |flow: &&FlowIndex| visit.decision.iter().any(|it| it.flows.contains(flow));
     let (taken, others): (Vec<_>, Vec<_>) = flows.partition(is_taken);
@@ -138,25 +148,6 @@ pub(super) fn is_result(ctx: &Ctx<'_>, name: &str) -> bool {
     [DECISION, DECISIONS].contains(&name)
         || OUTCOME_VARIABLES.contains(&name)
         || ctx.model.is_computed_from_result(name)
-}
-
-/// True if a refusal has taken a default line that approvals may take too, and that can lead to an
-/// approval. No condition there asks for results alone, so that line was not drawn for refusals.
-pub(super) fn has_fallen_through(
-    ctx: &Ctx<'_>,
-    at: ElementIndex,
-    choice: &Decision,
-    node: ElementIndex,
-) -> bool {
-    let (definition, source) = (ctx.model.definition(), ctx.element(at));
-    let mut conditions =
-        source.outgoing.iter().filter_map(|it| definition.flow(*it).condition.as_ref());
-    let is_of_results =
-        |it: &Expression| ctx.model.program(it).names().iter().all(|name| is_result(ctx, name));
-    // A condition that asks for a refusal says what the others mean.
-    let names_refusal = |it: &Expression| ctx.model.program(it).texts().any(is_refusal);
-    takes_default_on(ctx, at, choice, node)
-        && !conditions.any(|it| is_of_results(it) || names_refusal(it))
 }
 
 /// True if a choice is the default line, and that can lead to an approval without passing a node.

@@ -45,7 +45,7 @@ use crate::instance::Stage;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
 use crate::{NodeSide, approval};
-use crate::{back, people};
+use crate::{back, operation, people};
 
 /// A branch reaches `element` by `flow`. It does not enter a join by itself: a join is entered when
 /// it fires.
@@ -159,7 +159,8 @@ pub(crate) fn work(
     element: ElementIndex,
 ) -> Result<(), Rejection> {
     if account::has_effect(ctx.element(element))
-        && (refusals::end_beside(ctx, branch, element)
+        && (operation::call::end_if_called_off(ctx, branch)
+            || refusals::end_beside(ctx, branch, element)
             || refused_ends::end_before(ctx, branch, element)
             || waiting::for_an_earlier_job(ctx, branch, element)
             || elsewhere::holds_up(ctx, branch, element, Stage::Working)

@@ -74,70 +74,44 @@ pub(crate) fn choose(
     more: &Variables,
 ) -> Result<Option<Choice>, CantChoose> {
     let source = ctx.element(element);
-    match &source.kind {
-        ElementKind::EndEvent(_) | ElementKind::ParallelGateway => Ok(None),
-        ElementKind::ExclusiveGateway
-            if has_conditions(ctx, source) || source.outgoing.len() > 1 =>
-        {
-            first(ctx, branch, source, more).map(Some)
-        }
-        _ if !has_conditions(ctx, source) => Ok(None),
-        _ => every(ctx, branch, source, more).map(Some),
+    let chooses = match &source.kind {
+        ElementKind::EndEvent(_) | ElementKind::ParallelGateway => false,
+        ElementKind::ExclusiveGateway if source.outgoing.len() > 1 => true,
+        _ => has_conditions(ctx, source),
+    };
+    if !chooses {
+        return Ok(None);
     }
-}
-
-/// Every flow without a condition, and every flow whose condition is true. The default flow, if no
-/// condition was true.
-fn every(
-    ctx: &Ctx<'_>,
-    branch: LocalId,
-    source: &Element,
-    more: &Variables,
-) -> Result<Choice, CantChoose> {
     let mut inputs = Variables::new();
-    let mut flows = Vec::new();
-    let mut any_condition_true = false;
-    for flow in source.outgoing.iter().filter(|flow| Some(**flow) != source.default_flow) {
-        let open = is_open(ctx, branch, *flow, more, &mut inputs).map_err(failed)?;
-        let conditional = ctx.model.definition().flow(*flow).condition.is_some();
-        any_condition_true |= open && conditional;
-        if open {
-            flows.push(*flow);
-        }
-    }
-    if !any_condition_true {
-        flows.extend(source.default_flow);
-        flows.sort();
-    }
+    let flows = lines(ctx, element, |flow| is_open(ctx, branch, flow, more, &mut inputs));
+    let flows = flows.map_err(|message| (IncidentCode::ExpressionFailed, message))?;
     if flows.is_empty() {
         return Err((IncidentCode::NoRouteMatched, no_route(source, &inputs)));
     }
-    Ok(Choice { inputs, flows })
+    Ok(Some(Choice { inputs, flows }))
 }
 
-/// The first flow of an exclusive gateway, in the order of its lines, whose condition is true.
-fn first(
+/// The first open flow of an exclusive gateway, in the order of its lines, or every open flow of another element. A
+/// flow without a condition is open, but only in an exclusive gateway does it keep the default flow from being taken.
+pub(crate) fn lines(
     ctx: &Ctx<'_>,
-    branch: LocalId,
-    gateway: &Element,
-    more: &Variables,
-) -> Result<Choice, CantChoose> {
-    let mut inputs = Variables::new();
-    let mut chosen = None;
-    for flow in gateway.outgoing.iter().filter(|flow| Some(**flow) != gateway.default_flow) {
-        if is_open(ctx, branch, *flow, more, &mut inputs).map_err(failed)? {
-            chosen = Some(*flow);
-            break;
+    element: ElementIndex,
+    mut is_open: impl FnMut(FlowIndex) -> Result<bool, String>,
+) -> Result<Vec<FlowIndex>, String> {
+    let (source, mut flows) = (ctx.element(element), Vec::new());
+    for flow in source.outgoing.iter().copied().filter(|it| Some(*it) != source.default_flow) {
+        if is_open(flow)? {
+            flows.push(flow);
+            if matches!(source.kind, ElementKind::ExclusiveGateway) {
+                return Ok(flows);
+            }
         }
     }
-    match chosen.or(gateway.default_flow) {
-        Some(flow) => Ok(Choice { inputs, flows: vec![flow] }),
-        None => Err((IncidentCode::NoRouteMatched, no_route(gateway, &inputs))),
+    if flows.iter().all(|it| ctx.model.definition().flow(*it).condition.is_none()) {
+        flows.extend(source.default_flow);
+        flows.sort();
     }
-}
-
-fn failed(message: String) -> CantChoose {
-    (IncidentCode::ExpressionFailed, message)
+    Ok(flows)
 }
 
 /// Takes all of `flows`. None ends the branch, one moves it, and several open a region visit with a

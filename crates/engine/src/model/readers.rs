@@ -245,8 +245,13 @@ impl Model {
 
     /// True for a variable that is computed from a decision, or from the end of a call.
     pub(crate) fn is_computed_from_result(&self, name: &str) -> bool {
-        let mut all = self.readers.iter().chain(&self.end_readers);
-        all.any(|it| matches!(&it.role, Role::Computes(Some(made)) if **made == *name))
+        self.computing(name).next().is_some()
+    }
+
+    /// The readers that compute such a variable.
+    pub(crate) fn computing(&self, name: &str) -> impl Iterator<Item = &Reader> {
+        let all = self.readers.iter().chain(&self.end_readers);
+        all.filter(move |it| matches!(&it.role, Role::Computes(Some(made)) if **made == *name))
     }
 
     /// True if this text is written in an expression that reads a decision.

@@ -5,11 +5,10 @@ use std::collections::BTreeSet;
 use bpmn::{ENDPOINT_JOB, HttpDialect};
 
 use crate::approval::valid_decisions;
-use crate::back;
 use crate::command::HearChild;
 use crate::ctx::Ctx;
 use crate::data::data_object::Place;
-use crate::element::call_activity;
+use crate::element::{call_activity, compensation};
 use crate::event::{
     BackEvent, CallEvent, CallerOrder, Cause, ChildNews, ChildStarted, Event, ItemChange, JobEvent,
     OutcomeClass, Parcel, ParcelDelivered, Parent, TaskEvent,
@@ -18,6 +17,7 @@ use crate::flow::signal::{self, Origin};
 use crate::instance::{ActivityState, Call, Doer, Instance};
 use crate::key::{Key, LocalId};
 use crate::rejection::Rejection;
+use crate::{account, back};
 
 /// A parcel was delivered. If it started a called instance whose call has ended meanwhile, that
 /// instance is ended again.
@@ -136,6 +136,37 @@ pub(crate) fn undo(ctx: &mut Ctx<'_>, operator: &str, reason: Option<&str>) {
         let (operator, reason) = (operator.to_owned(), reason.map(str::to_owned));
         ctx.post(Parcel::UndoChild { child, operator, reason });
     }
+}
+
+/// Ends the instance instead of letting work go out, if a caller has ended or undone the call and the news of that is
+/// still on its way. True if it did.
+pub(crate) fn end_if_called_off(ctx: &mut Ctx<'_>, branch: LocalId) -> bool {
+    let state = ctx.state();
+    if state.outcome().is_some()
+        || state.ending().is_some()
+        || compensation::is_handler(state, branch)
+    {
+        return false;
+    }
+    match order_on_its_way(ctx) {
+        Some(Parcel::CancelChild { .. }) => cancel(ctx),
+        Some(Parcel::UndoChild { operator, reason, .. }) => undo(ctx, &operator, reason.as_deref()),
+        _ => return false,
+    }
+    true
+}
+
+/// The newest parcel that ends or reopens this instance, or else one of its callers.
+fn order_on_its_way(ctx: &Ctx<'_>) -> Option<Parcel> {
+    let own = ctx.state().key();
+    let concerns = |it: &&Parcel| {
+        it.returns_into(own)
+            || matches!(it, Parcel::CancelChild { child } | Parcel::UndoChild { child, .. } if *child == own)
+    };
+    account::called::inside(ctx, ctx.state().parent()?.instance, |caller| {
+        let newest = caller.state().parcels().values().rev().find(concerns);
+        newest.cloned().or_else(|| order_on_its_way(caller))
+    })?
 }
 
 /// The caller came straight back to behind the call: what was decided here holds again.

@@ -3,6 +3,7 @@
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
+use crate::support::model;
 
 const BY_KIND: &str =
     "xor g -> a [= kind = \"it\"], m default\nuser a who=cfo +guarded=amount -> m";
@@ -138,4 +139,38 @@ fn the_item_of_a_later_run_does_not_outdate_the_choice_of_an_earlier_one() {
         family.caller("complete z user=zed");
         assert_eq!(family.state(), "pay", "{item}");
     }
+}
+
+#[test]
+fn a_guard_is_missed_after_many_decisions_and_two_calls_down() {
+    let call = |key: &str| {
+        format!(
+            "<callActivity id=\"p\"><extensionElements><zeebe:calledElement processId=\"{key}\"/>\
+            </extensionElements></callActivity>\nflow p -> z"
+        )
+    };
+    let last = format!("user z who=zed -> pay\n{PAY}");
+    let change = "complete z user=zed $kind=office $amount=900";
+    let mut family = Family::of(
+        &format!("start s -> p\n{}\n{last}", call("child")),
+        &format!("start s -> p\n{}\nend z", call("inner")),
+    );
+    family.members[0].may_stop = true;
+    family.members[0].library.inner = Some(model(&format!("start s -> g\n{BY_KIND}\nend m")));
+    family.caller("deploy inner=1; start by=ines $amount=100 $kind=it");
+    family.child("complete a user=cfo");
+    family.caller(change);
+    says(&stops(&family), LEFT_OUT);
+
+    let board = Vec::from_iter((0..21).map(|it| format!("u{it}")));
+    let caller = format!(
+        "start s -> p\nand p -> a, b\nuser a who=cfo +guarded=amount +autoSkip==kind!=\"it\" -> j
+        user b who={} +mode=all -> j\nand j -> z\n{last}",
+        board.join(",")
+    );
+    let mut family = started(&caller, IDLE);
+    let votes = Vec::from_iter(board.iter().map(|it| format!("complete b user={it}"))).join("; ");
+    family.caller(&format!("complete a user=cfo; {votes}; {change}"));
+    family.caller(&format!("{votes}; complete z user=zed"));
+    says(&stops(&family), LEFT_OUT);
 }

@@ -49,6 +49,7 @@ mod calls_out;
 mod reach;
 mod lines;
 mod lines_and_words;
+mod shared_lines;
 mod mapped_tasks;
 mod models;
 mod notices;

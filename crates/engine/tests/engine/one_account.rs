@@ -86,7 +86,9 @@ impl Family {
                 let inner =
                     self.members[0].library.inner.clone().filter(|_| &*definition == "inner");
                 let model = inner.unwrap_or_else(|| self.called.clone());
-                let driver = Driver { instance, may_stop, ..Driver::new(model) };
+                let mut driver = Driver { instance, may_stop, ..Driver::new(model) };
+                driver.library.inner = self.members[0].library.inner.clone();
+                driver.library.deploy(&["inner=1"]).unwrap();
                 let start = StartInstance {
                     definition: DefinitionRef { key: definition, version },
                     parent: Some(Parent { instance: from, call, depth: 1 }),
@@ -231,6 +233,23 @@ fn nobody_retracts_over_what_a_running_call_has_sent() {
             let printed = family.caller("retract a user=cfo");
             assert_eq!(printed.starts_with("! RETRACT_NOT_POSSIBLE"), has_sent, "{printed}");
         }
+    }
+}
+
+#[test]
+fn a_call_that_was_taken_back_pays_nothing_while_the_news_is_on_its_way() {
+    let caller = "start s -> a\nuser a assignee=cfo -> c\nCALL\nflow c -> e\nend e";
+    let called = format!("start s -> b\ntimer b duration=PT1H -> pay\n{PAY}");
+    for takes_back in ["retract a user=cfo", "withdraw user=ines"] {
+        let mut family = Family::start(caller, &called);
+        family.caller("complete a user=cfo");
+        family.delivers = false;
+        assert!(!family.caller(takes_back).starts_with('!'));
+        family.child(HOUR);
+        assert!(family.members[1].instance.outcome().is_some(), "{takes_back}");
+        let state = family.state();
+        while family.deliver() {}
+        assert_eq!(family.state(), state);
     }
 }
 

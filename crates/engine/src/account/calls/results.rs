@@ -105,7 +105,7 @@ pub(crate) fn is_named_by_callers(ctx: &Ctx<'_>, name: &str) -> bool {
     is_any_caller(ctx, &|caller| caller.model.used_names().contains(name))
 }
 
-fn is_any_caller(ctx: &Ctx<'_>, is_it: &dyn Fn(&Ctx<'_>) -> bool) -> bool {
+pub(crate) fn is_any_caller(ctx: &Ctx<'_>, is_it: &dyn Fn(&Ctx<'_>) -> bool) -> bool {
     let read = |caller: &Ctx<'_>| is_it(caller) || is_any_caller(caller, is_it);
     ctx.state().parent().is_some_and(|it| called::inside(ctx, it.instance, read) == Some(true))
 }
