@@ -1,56 +1,93 @@
 //! A refusal, or a word such as `rework`, takes only the lines that are drawn for it.
 
+use std::collections::BTreeSet;
+
 use bpmn::{Definition, ElementIndex, FlowIndex};
 
 use super::trail::is_result;
-use super::{Point, calls, can_approve, can_reach, refusals, way, words};
+use super::way::is_decision;
+use super::{Point, calls, can_approve, can_reach, has_effect, refusals, shared_lines, way, words};
 use crate::ctx::Ctx;
+use crate::flow::route::Choice;
 use crate::is_refusal;
 use crate::key::LocalId;
 
-/// The lines that a branch takes, of those that are true. If some of them carry such a decision to a rejected end
-/// or back to its node, it leaves out those that never ask for a result: they are the way of an approval. Only if
-/// an approval has a line of its own are they meant for both, unless they lead to a payment.
+/// The lines that a branch takes, of those that are true. If one of them carries such a decision to a rejected end or
+/// back to its node, it leaves out those that an approval would take too. Only if an approval also has a line of its
+/// own are they meant for both, unless they are [a part of its way](is_part_of). Beside any other line of
+/// its own that does not pay, a refusal takes no line that does.
 pub(crate) fn to_take(
     ctx: &Ctx<'_>,
     branch: LocalId,
     element: ElementIndex,
-    flows: Vec<FlowIndex>,
+    choice: &Choice,
 ) -> Vec<FlowIndex> {
-    if flows.len() < 2 {
+    let (definition, mut flows) = (ctx.model.definition(), choice.flows.clone());
+    let asks = |flow: &FlowIndex| {
+        let condition = definition.flow(*flow).condition.as_ref();
+        condition.is_some_and(|it| ctx.model.read_by(it).any(|name| is_result(ctx, name)))
+    };
+    if flows.len() < 2 || !flows.iter().any(asks) {
         return flows;
     }
-    let (definition, source) = (ctx.model.definition(), ctx.element(element));
-    let condition = |flow: &FlowIndex| definition.flow(*flow).condition.as_ref();
-    let asks = |flow: &FlowIndex| {
-        let names = condition(flow).map(|it| ctx.model.program(it).names());
-        names.is_some_and(|names| names.iter().any(|name| is_result(ctx, name)))
-    };
-    let (own, blind): (Vec<_>, Vec<_>) = flows.iter().partition(|it| asks(it));
-    let leaves_default = blind.iter().all(|it| condition(it).is_none());
-    let mut carried = if own.is_empty() { Vec::new() } else { objecting(ctx, branch) };
-    carried.retain(|node| way::way_of_refusal(definition, &own, *node).is_some());
-    let is_for_both = |flow: FlowIndex, node: ElementIndex| {
-        let is_for_approval = |it: &FlowIndex| {
-            (asks(it) || (source.default_flow == Some(*it) && leaves_default))
+    for (node, has_refused) in objecting(ctx, branch) {
+        let carries =
+            |it: &FlowIndex| asks(it) && way::way_of_refusal(definition, &[*it], node).is_some();
+        let approved = shared_lines::of_approval(ctx, branch, element, &choice.inputs);
+        if !flows.iter().any(carries) {
+            let pays = |it: &FlowIndex| is_part_of(ctx, &[*it], &[], node);
+            let mut its_own = flows.iter().filter(|it| !approved.contains(it)).peekable();
+            if has_refused && its_own.peek().is_some() && !its_own.any(pays) {
+                flows.retain(|it| !pays(it));
+            }
+            continue;
+        }
+        // With other values, an approval may take a line that is false now.
+        let is_own = |it: &FlowIndex| {
+            (asks(it) || approved.contains(it))
+                && !choice.flows.contains(it)
                 && leads_on(definition, *it, node)
         };
-        source.outgoing.iter().any(is_for_approval) && !leads_to_payment(ctx, flow, node)
-    };
-    let is_taken =
-        |it: &FlowIndex| own.contains(it) || carried.iter().all(|node| is_for_both(*it, *node));
-    flows.iter().copied().filter(is_taken).collect()
+        let own = Vec::from_iter(ctx.element(element).outgoing.iter().copied().filter(is_own));
+        let is_for_both = |it: FlowIndex| !own.is_empty() && !is_part_of(ctx, &[it], &own, node);
+        flows.retain(|it| carries(it) || !approved.contains(it) || is_for_both(*it));
+    }
+    flows
 }
 
-/// The nodes on the way to a branch whose refusal stands, or whose word is no plain yes.
-fn objecting(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
+/// True if some lines lead to a payment without passing a node, or into the way of other lines with people or work.
+pub(super) fn is_part_of(
+    ctx: &Ctx<'_>,
+    flows: &[FlowIndex],
+    others: &[FlowIndex],
+    node: ElementIndex,
+) -> bool {
+    let [own, others] = [flows, others].map(|it| behind(ctx.model.definition(), it, node));
+    let has_people = own.iter().any(|it| is_decision(ctx.element(*it)));
+    own.iter().any(|it| calls::leads_to_payment(ctx, *it))
+        || own.intersection(&others).any(|it| has_people || has_effect(ctx.element(*it)))
+}
+
+/// The elements that some lines can lead to without passing a node.
+pub(super) fn behind(
+    definition: &Definition,
+    flows: &[FlowIndex],
+    node: ElementIndex,
+) -> BTreeSet<ElementIndex> {
+    let first = flows.iter().map(|it| Point::In(definition.flow(*it).target));
+    can_reach(definition, first, Some(node)).into_iter().map(Point::element).collect()
+}
+
+/// The nodes on the way to a branch whose refusal stands, with true, or whose word is no plain yes.
+fn objecting(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(ElementIndex, bool)> {
     let way = way::current(ctx.model.definition(), ctx.state(), Some(branch)).into_iter();
     let with_word = way.map(|it| it.visit(ctx.state())).filter(|it| {
         let word = it.done.as_ref().and_then(|it| it.decision.as_deref());
         word.is_some_and(|it| !words::is_yes(it) && !is_refusal(it))
     });
-    let refused = refusals::standing(ctx, Some(branch)).into_iter().map(|it| it.entry.element);
-    refused.chain(with_word.map(|it| it.element)).collect()
+    let refused =
+        refusals::standing(ctx, Some(branch)).into_iter().map(|it| (it.entry.element, true));
+    refused.chain(with_word.map(|it| (it.element, false))).collect()
 }
 
 /// True if a line that names a word leads only to a rejected end, or back to a node.
@@ -62,13 +99,6 @@ pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool 
         condition.is_some_and(|it| ctx.model.program(it).texts().any(|it| it == word))
             && !leads_on(definition, *flow, node)
     })
-}
-
-/// True if a line can lead to a payment without passing a node.
-pub(super) fn leads_to_payment(ctx: &Ctx<'_>, flow: FlowIndex, node: ElementIndex) -> bool {
-    let definition = ctx.model.definition();
-    let behind = can_reach(definition, [Point::In(definition.flow(flow).target)], Some(node));
-    behind.into_iter().any(|it| calls::leads_to_payment(ctx, it.element()))
 }
 
 /// True if a line can lead to an approval without passing a node.

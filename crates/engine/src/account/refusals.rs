@@ -385,6 +385,11 @@ fn tells(ctx: &Ctx<'_>, spot: Spot, choice: &Decision, node: &str, is_last: bool
         let refused = chosen(refuses, false);
         refused != chosen(refuses, true) && (!lifts || refused.as_ref() == Some(&choice.flows))
     };
+    let is_same = |flows: Option<Vec<FlowIndex>>| flows.as_ref() == Some(&choice.flows);
+    // Refusals that cancel each other out have come to the line of approvals.
+    if is_same(chosen(&|_| Some(false), true)) && !is_same(chosen(&|_| None, true)) {
+        return false;
+    }
     let combinations = 0..1usize << others.len().min(COMBINED_MAX);
     matters(&|_| None)
         || (0..=others.len()).any(|count| matters(&|at| Some(at < count)))

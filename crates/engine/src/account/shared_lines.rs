@@ -10,14 +10,18 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex};
 use expr::{Decimal, Value};
 
-use super::own_lines::{leads_on, leads_to_payment};
+use super::own_lines::{behind, is_part_of, leads_on};
 use super::trail::{asks_more, is_result};
+use super::way::{is_decision, reach_until};
+use super::{Point, calls};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
+use crate::event::OutcomeClass;
 use crate::flow::route;
-use crate::instance::{DECISION, Decision};
+use crate::instance::{DECISION, OUTCOME_VARIABLES};
+use crate::key::LocalId;
 use crate::{APPROVE, is_refusal};
 
 /// Most combinations of values that are tried. With more, a line that does not ask for the refusal counts as shared.
@@ -44,19 +48,53 @@ pub(super) fn has_fallen_through(
     {
         return false;
     }
-    let conditions = ctx.element(visit.element).outgoing.iter().filter_map(condition);
-    let sources = Sources::of(ctx, conditions);
-    let Some(tries) = sources.tries(ctx, spot, choice) else { return asking.is_empty() };
-    let pays = choice.flows.iter().any(|it| leads_to_payment(ctx, *it, node));
+    let sources = Sources::of_lines(ctx, visit.element);
+    let Some(tries) = sources.tries(ctx, spot.branch, &choice.inputs) else {
+        return asking.is_empty();
+    };
+    let payments = payments_at_once(ctx, &choice.flows);
     let is_shared = |flows: &Vec<FlowIndex>| {
-        *flows == choice.flows || (pays && choice.flows.iter().all(|it| flows.contains(it)))
+        let (same, more): (Vec<_>, Vec<_>) = flows.iter().partition(|it| choice.flows.contains(it));
+        (same == choice.flows && (more.is_empty() || is_part_of(ctx, &same, &more, node)))
+            || (asking.is_empty() && !behind(definition, &more, node).is_disjoint(&payments))
     };
     let was_lost = |flow: &FlowIndex| reads(flow) && !choice.flows.contains(flow);
     ends.iter().any(|end| {
-        let chosen = BTreeSet::from_iter(tries.iter().map(|it| sources.choose(ctx, spot, it, end)));
+        let choose = |values| sources.choose(ctx, (spot.branch, visit.element), values, end);
+        let chosen = BTreeSet::from_iter(tries.iter().map(choose));
         chosen.iter().any(is_shared)
             && (!asking.is_empty() || chosen.iter().flatten().any(was_lost))
     })
+}
+
+/// The lines that an element would take with these inputs, if everybody had approved.
+pub(super) fn of_approval(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    inputs: &Variables,
+) -> Vec<FlowIndex> {
+    let mut values = inputs.clone();
+    for name in [DECISION, DECISIONS] {
+        values.extend(
+            evaluate::read(ctx, branch, name).map(|it| (name.into(), approved(&it, false))),
+        );
+    }
+    let end = ["", OutcomeClass::Completed.as_str()].map(Value::from);
+    let end = OUTCOME_VARIABLES.map(Arc::from).into_iter().zip(end).collect();
+    Sources::of_lines(ctx, element).choose(ctx, (branch, element), &values, &end)
+}
+
+/// The payments that some lines can lead to before anybody else decides.
+fn payments_at_once(ctx: &Ctx<'_>, flows: &[FlowIndex]) -> BTreeSet<ElementIndex> {
+    let (definition, pays) = (ctx.model.definition(), |it| calls::leads_to_payment(ctx, it));
+    let first = flows.iter().map(|it| Point::In(definition.flow(*it).target));
+    let decides = |at: Point| is_decision(ctx.element(at.element())) && !pays(at.element());
+    reach_until(definition, first, decides)
+        .into_iter()
+        .map(Point::element)
+        .filter(|it| pays(*it))
+        .collect()
 }
 
 /// True for a variable that the engine can compute again, and that is made of results and of other values.
@@ -91,6 +129,11 @@ impl<'m> Sources<'m> {
         sources
     }
 
+    fn of_lines(ctx: &Ctx<'m>, element: ElementIndex) -> Self {
+        let lines = ctx.element(element).outgoing.iter().map(|it| ctx.model.definition().flow(*it));
+        Self::of(ctx, lines.filter_map(|it| it.condition.as_ref()))
+    }
+
     fn add(&mut self, ctx: &Ctx<'m>, source: &'m Expression, met: &mut BTreeSet<&'m Arc<str>>) {
         self.constants.extend(ctx.model.program(source).constants());
         for name in ctx.model.read_by(source) {
@@ -108,16 +151,16 @@ impl<'m> Sources<'m> {
     }
 
     /// All combinations of values, each without a refusal. None if there are too many.
-    fn tries(&self, ctx: &Ctx<'_>, spot: Spot, choice: &Decision) -> Option<Vec<Variables>> {
+    fn tries(&self, ctx: &Ctx<'_>, branch: LocalId, inputs: &Variables) -> Option<Vec<Variables>> {
         // The inputs also hold what beans have answered.
         let mut names = self.plain.clone();
-        names.extend(choice.inputs.keys().filter(|it| !is_result(ctx, it)));
+        names.extend(inputs.keys().filter(|it| !is_result(ctx, it)));
         if !names.is_empty() {
             names.extend(&self.unknown);
         }
         let read = |name: &str| {
-            let seen = choice.inputs.get(name).cloned();
-            seen.or_else(|| evaluate::read(ctx, spot.branch, name)).unwrap_or(Value::Null)
+            let seen = inputs.get(name).cloned();
+            seen.or_else(|| evaluate::read(ctx, branch, name)).unwrap_or(Value::Null)
         };
         let seen = Variables::from_iter(names.into_iter().map(|it| (it.clone(), read(it))));
         let borders = Vec::from_iter(self.constants.iter().copied().chain(seen.values()));
@@ -127,7 +170,7 @@ impl<'m> Sources<'m> {
             let words = [true, false].map(|keeps_words| approved(&read(name), keeps_words));
             values.insert(name.into(), distinct(words));
         }
-        values.into_iter().try_fold(vec![choice.inputs.clone()], |all, (name, values)| {
+        values.into_iter().try_fold(vec![inputs.clone()], |all, (name, values)| {
             let with = |(mut known, value): (Variables, &Value)| {
                 known.insert(name.clone(), value.clone());
                 known
@@ -137,23 +180,22 @@ impl<'m> Sources<'m> {
         })
     }
 
-    /// The lines that a visit takes with some values. A condition that fails is false.
+    /// The lines that an element takes with some values. A condition that fails is false.
     fn choose(
         &self,
         ctx: &Ctx<'_>,
-        spot: Spot,
+        (branch, element): (LocalId, ElementIndex),
         values: &Variables,
         end: &Variables,
     ) -> Vec<FlowIndex> {
         let mut values = values.clone();
         values.extend(end.clone());
         for (name, formula) in &self.steps {
-            let value = evaluate::value_with(ctx, spot.branch, formula, &values);
+            let value = evaluate::value_with(ctx, branch, formula, &values);
             values.insert((*name).clone(), value.unwrap_or(Value::Null));
         }
-        let is_open = |flow| route::is_open(ctx, spot.branch, flow, &values, &mut Variables::new());
-        route::lines(ctx, spot.visit(ctx.state()).element, |it| Ok(is_open(it) == Ok(true)))
-            .unwrap_or_default()
+        let is_open = |flow| route::is_open(ctx, branch, flow, &values, &mut Variables::new());
+        route::lines(ctx, element, |it| Ok(is_open(it) == Ok(true))).unwrap_or_default()
     }
 }
 

@@ -205,6 +205,13 @@ pub(super) fn way_of_refusal(
 ) -> Option<BTreeSet<ElementIndex>> {
     let mut todo: Vec<ElementIndex> = flows.iter().map(|it| definition.flow(*it).target).collect();
     let mut found = BTreeSet::new();
+    let keep_main = |next: &mut Vec<ElementIndex>, found: &mut BTreeSet<ElementIndex>| {
+        next.retain(|first| errand(definition, *first, node).map(|it| found.extend(it)).is_none());
+    };
+    if flows.len() > 1 {
+        keep_main(&mut todo, &mut found);
+        todo.first()?;
+    }
     while let Some(at) = todo.pop() {
         let it = definition.element(at);
         let is_last = at == node
@@ -224,9 +231,7 @@ pub(super) fn way_of_refusal(
             reach::successors(definition, at).filter(|it| !is_beside(it)).collect();
         next.extend(error_catchers(definition, at));
         if matches!(it.kind, ElementKind::ParallelGateway) {
-            next.retain(|first| {
-                errand(definition, *first, node).map(|it| found.extend(it)).is_none()
-            });
+            keep_main(&mut next, &mut found);
         }
         if next.is_empty() {
             return None;

@@ -58,7 +58,7 @@ pub(crate) fn depart(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
 
 /// Leaves an element by the flows of a choice.
 pub(crate) fn take(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, choice: Choice) {
-    let flows = own_lines::to_take(ctx, branch, element, choice.flows);
+    let flows = own_lines::to_take(ctx, branch, element, &choice);
     ctx.emit(RouteDecided { branch, element, inputs: choice.inputs, flows: flows.clone() });
     if !refusals::end_if_lost_by(ctx, branch, &flows) {
         fork(ctx, branch, element, &flows);

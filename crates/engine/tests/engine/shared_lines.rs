@@ -78,6 +78,8 @@ fn lines_may_outvote_a_reject_but_two_rejects_do_not_hide_each_other() {
         (format!("tell [= {}], pay default", both("=")), "approve", "pay"),
         (format!("tell [= {}], pay default", both("=")), "reject", "tell"),
         (format!("c [= {} and amount > 1000], pay default", both("!=")), "reject", "rejected a"),
+        ("c [= decisions.a != decisions.b], pay default".into(), "approve", "c"),
+        ("c [= decisions.a != decisions.b], pay default".into(), "reject", "rejected a"),
     ] {
         let text = format!(
             "start s -> a\nuser a who=ann -> b\nuser b who=bob -> x\nxor x -> {lines}\n{BEHIND}"
@@ -85,6 +87,40 @@ fn lines_may_outvote_a_reject_but_two_rejects_do_not_hide_each_other() {
         let mut family = Family::of(&text, IDLE);
         family.caller("start by=ines $amount=5000; complete a user=ann decision=reject");
         family.caller(&format!("complete b user=bob decision={second}"));
+        assert_eq!(family.state(), wanted, "{lines}");
+    }
+}
+
+#[test]
+fn beside_its_own_line_a_refusal_takes_none_of_an_approval() {
+    let rest = "user mend who=ines -> a\nend no outcome=no rejected\njob tell -> told
+        end told outcome=told\nuser c who=cfo -> j\nuser it who=ida -> j\nor j -> pay\nend e outcome=ok";
+    let rejects = "[= decision = \"reject\"]";
+    for (lines, pays, word, wanted) in [
+        (
+            "mend [= decision = \"return\"], pay [= decision != \"reject\"]".into(),
+            "",
+            "return",
+            "mend",
+        ),
+        (format!("no {rejects}, pay [= decision != \"return\"]"), "", "reject", "rejected no"),
+        (format!("mend {rejects}, tell {rejects}, pay [= amount > 0]"), "", "reject", "mend, tell"),
+        (
+            format!("mend {rejects}, c [= decision = \"approve\"], it [= amount > 0]"),
+            "",
+            "reject",
+            "mend",
+        ),
+        (format!("mend {rejects}, c [= decision = \"approve\"], tell"), "", "reject", "mend, tell"),
+        (format!("tell {rejects}, pay [= amount > 0]"), "pays=true", "reject", "tell"),
+        ("c [= decision != \"reject\"], it [= amount > 0]".into(), "", "reject", "rejected a"),
+        ("c [= decision = \"approve\"], pay default".into(), "pays=true", "reject", "rejected a"),
+    ] {
+        let text = format!(
+            "start s -> a\nuser a who=ann -> x\nor x -> {lines}\njob pay {pays} -> e\n{rest}"
+        );
+        let mut family = Family::of(&text, IDLE);
+        family.caller(&format!("start by=ines $amount=5000; complete a user=ann decision={word}"));
         assert_eq!(family.state(), wanted, "{lines}");
     }
 }
