@@ -14,7 +14,8 @@ pub(crate) use self::values::{
 };
 use super::way::is_decision;
 use super::{
-    Entry, Point, called, calls, can_approve, choices, refusals, rests, still_to_come, tokens, way,
+    Entry, Point, called, calls, can_approve, can_reach, choices, refusals, rests, still_to_come,
+    tokens, way,
 };
 use crate::command::InstanceAction;
 use crate::ctx::Ctx;
@@ -22,7 +23,7 @@ use crate::event::{
     BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
     WentBack,
 };
-use crate::instance::{ActivityState, Call, Instance, Place, Visit};
+use crate::instance::{ActivityState, Call, Instance, Measure, Place, Visit};
 use crate::key::LocalId;
 use crate::{back, is_refusal};
 
@@ -92,6 +93,7 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     debts.extend(read.iter().map(|it| named(ctx, it)));
     tasks_passed_over(ctx, before, &ahead, &mut debts);
     steps_passed_over(ctx, &ahead, &mut debts);
+    added_before_new_round(ctx, before, went.to);
     values_of_callers(ctx, before, went.to, &mut debts);
     for_new_values(ctx, before, &after, &mut debts);
     // Below its level, a move waives every refusal, as it did in release 0.1.0.
@@ -308,6 +310,34 @@ fn steps_passed_over(ctx: &mut Ctx<'_>, ahead: &Ahead, debts: &mut Vec<Waived>) 
             ctx.warn(WAIVED, Some(step.element), message);
             debts.push(Waived { kind: DebtKind::Step, element: step.element, id: id.0.into() });
         }
+    }
+}
+
+/// Names the added approvers who have not approved, if the move begins a new round before their task.
+fn added_before_new_round(ctx: &mut Ctx<'_>, before: &Instance, to: ElementIndex) {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let closed =
+        before.activities().having(Measure::Tasks).filter(|it| state.task(*it.0).is_none());
+    let mut told = Vec::new();
+    for (id, open) in closed {
+        let comes_before = |at: Point| {
+            is_decision(ctx.element(at.element()))
+                && still_to_come(definition, &[at]).contains(&open.element)
+        };
+        if can_reach(definition, [Point::In(to)], Some(open.element)).into_iter().any(comes_before)
+        {
+            let items = before.task(*id).into_iter().flat_map(|it| it.items.keys());
+            let owed = items.filter_map(|it| before.added_approver(*it));
+            told.extend(
+                owed.filter(|it| it.1.approved_at.is_none()).map(|it| (open.element, it.1.person)),
+            );
+        }
+    }
+    for (node, person) in told {
+        let id = &ctx.element(node).id;
+        let message =
+            format!("this is waived: {person} was added at {id}, and is not asked in a new round");
+        ctx.warn(WAIVED, Some(node), message);
     }
 }
 

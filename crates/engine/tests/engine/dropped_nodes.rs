@@ -174,3 +174,14 @@ fn a_guard_is_missed_after_many_decisions_and_two_calls_down() {
     family.caller(&format!("{votes}; complete z user=zed"));
     says(&stops(&family), LEFT_OUT);
 }
+
+#[test]
+fn a_move_to_an_earlier_task_names_the_added_approver_that_it_drops() {
+    for (to, is_named) in [("m", true), ("a", false)] {
+        let caller = format!("start s -> m\nuser m who=max -> a\nuser a who=cfo -> pay\n{PAY}");
+        let mut family = started(&caller, IDLE);
+        family.caller("complete m user=max; add a user=cfo who=tax");
+        let printed = family.caller(&format!("reroute from=a to={to} {ADMIN}"));
+        assert_eq!(printed.contains("WAIVED"), is_named, "{printed}");
+    }
+}

@@ -264,7 +264,7 @@ impl Instance {
     }
 
     /// What is kept of an added approver. Nothing is of one who only assists, or who was removed.
-    fn added_approver(&self, item: LocalId) -> Option<(Site, AddedApprover)> {
+    pub(crate) fn added_approver(&self, item: LocalId) -> Option<(Site, AddedApprover)> {
         let is_here = |it: &WorkItem| it.state != ItemState::Closed(ClosedHow::Removed);
         let (id, own) = self.item(item).filter(|it| is_here(it.1))?;
         let (added, task) = (own.added.clone()?, self.task(id)?);
