@@ -413,6 +413,7 @@ fn approved_for_call(
     let mut names = guarded_by_callers(caller, is_by_submit, depth);
     let counts = |node| !refusals::is_free_of(caller, call.branch, Point::In(call.element), node);
     names.extend(approved_at(caller, Some(call.branch), is_by_submit, &counts));
+    super::copies::add_sources(&mut names, caller, call.branch, call.element);
     super::copies::add_to(&mut names, caller.model, call.element);
     names
 }
@@ -429,7 +430,10 @@ pub(super) fn approved_outside(
     element: ElementIndex,
 ) -> BTreeSet<String> {
     let is_outside = |node| ctx.model.around(node).all(|it| it != element);
-    &approved_at(ctx, Some(branch), false, &is_outside) | &guarded_by_callers(ctx, false, DEPTH_MAX)
+    let mut names = approved_at(ctx, Some(branch), false, &is_outside);
+    names.extend(guarded_by_callers(ctx, false, DEPTH_MAX));
+    super::copies::add_sources(&mut names, ctx, branch, element);
+    names
 }
 
 /// The variables that a branch sees, and the fields of the start that were left empty.

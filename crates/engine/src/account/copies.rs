@@ -133,6 +133,34 @@ pub(super) fn builds_on(
             || is_computed_in(ctx, scope, local))
 }
 
+/// Adds the variables that approved ones are computed from, if an element or one around it works on a part of them,
+/// such as the items of a list whose sum is approved. Nobody can compute the result again for a changed part.
+pub(super) fn add_sources(
+    approved: &mut BTreeSet<String>,
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+) {
+    if approved.is_empty() {
+        return;
+    }
+    let is_parted = |name: &str, at: ElementIndex| {
+        let mut inputs = calls::inputs(ctx, at);
+        locals::item_of(ctx.model, at, name).is_some()
+            || inputs.any(|it| {
+                let mut read = ctx.model.read_by_mappings(std::slice::from_ref(it));
+                read.any(|it| &**it == name) && !ctx.model.copies(it, name)
+            })
+    };
+    let locals = ctx.model.around(element).flat_map(|it| model::locals(ctx.element(it)));
+    let locals = Vec::from_iter(locals);
+    let seen = ctx.state().variables_seen(branch).into_keys().filter(|name| {
+        ctx.model.around(element).any(|at| is_parted(name, at))
+            && ctx.model.made_of(name).intersection(approved).any(|it| !locals.contains(&it))
+    });
+    approved.extend(Vec::from_iter(seen.map(|it| it.to_string())));
+}
+
 /// True if a script or a table in a sub-process sets a variable.
 fn is_computed_in(ctx: &Ctx<'_>, scope: ElementIndex, name: &str) -> bool {
     ctx.model.definition().elements.iter().any(|it| {

@@ -11,6 +11,7 @@
 mod way;
 pub(crate) mod words;
 pub(crate) mod refusals;
+pub(crate) mod combined;
 mod trail;
 mod shared_lines;
 pub(crate) mod own_lines;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{Definition, ElementIndex, FlowIndex};
+use bpmn::{Definition, ElementIndex, ElementKind, FlowIndex};
 
 use super::trail::is_result;
 use super::way::is_decision;
@@ -31,8 +31,9 @@ pub(crate) fn to_take(
         return flows;
     }
     for (node, has_refused) in objecting(ctx, branch) {
+        let is_way = |it| way::way_of_refusal(definition, &[it], node).is_some();
         let carries =
-            |it: &FlowIndex| asks(it) && way::way_of_refusal(definition, &[*it], node).is_some();
+            |it: &FlowIndex| asks(it) && (is_way(*it) || !leads_on(definition, *it, node));
         let approved = shared_lines::of_approval(ctx, branch, element, &choice.inputs);
         if !flows.iter().any(carries) {
             let pays = |it: &FlowIndex| is_part_of(ctx, &[*it], &[], node);
@@ -62,7 +63,7 @@ pub(super) fn is_part_of(
     others: &[FlowIndex],
     node: ElementIndex,
 ) -> bool {
-    let [own, others] = [flows, others].map(|it| behind(ctx.model.definition(), it, node));
+    let [own, others] = [flows, others].map(|it| behind(ctx.model.definition(), it, Some(node)));
     let has_people = own.iter().any(|it| is_decision(ctx.element(*it)));
     own.iter().any(|it| calls::leads_to_payment(ctx, *it))
         || own.intersection(&others).any(|it| has_people || has_effect(ctx.element(*it)))
@@ -72,10 +73,10 @@ pub(super) fn is_part_of(
 pub(super) fn behind(
     definition: &Definition,
     flows: &[FlowIndex],
-    node: ElementIndex,
+    node: Option<ElementIndex>,
 ) -> BTreeSet<ElementIndex> {
     let first = flows.iter().map(|it| Point::In(definition.flow(*it).target));
-    can_reach(definition, first, Some(node)).into_iter().map(Point::element).collect()
+    can_reach(definition, first, node).into_iter().map(Point::element).collect()
 }
 
 /// The nodes on the way to a branch whose refusal stands, with true, or whose word is no plain yes.
@@ -101,7 +102,25 @@ pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool 
     })
 }
 
-/// True if a line can lead to an approval without passing a node.
+/// True if a line can lead to an approval without passing a node, or a fork that always starts it.
 pub(super) fn leads_on(definition: &Definition, flow: FlowIndex, node: ElementIndex) -> bool {
-    can_approve(definition, Point::In(definition.flow(flow).target), Some(node))
+    let avoids = |flow: FlowIndex, wall| {
+        can_approve(definition, Point::In(definition.flow(flow).target), Some(wall))
+    };
+    let (mut walls, mut next) = (vec![node], 0);
+    while let Some(&wall) = walls.get(next) {
+        if !avoids(flow, wall) {
+            return false;
+        }
+        let starts_it =
+            |it: &FlowIndex| !avoids(*it, wall) && behind(definition, &[*it], None).contains(&wall);
+        for (fork, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+            let is_fork = matches!(it.kind, ElementKind::ParallelGateway) && it.outgoing.len() > 1;
+            if is_fork && !walls.contains(&fork) && it.outgoing.iter().any(starts_it) {
+                walls.push(fork);
+            }
+        }
+        next += 1;
+    }
+    true
 }

@@ -56,7 +56,7 @@ pub(super) fn has_fallen_through(
     let is_shared = |flows: &Vec<FlowIndex>| {
         let (same, more): (Vec<_>, Vec<_>) = flows.iter().partition(|it| choice.flows.contains(it));
         (same == choice.flows && (more.is_empty() || is_part_of(ctx, &same, &more, node)))
-            || (asking.is_empty() && !behind(definition, &more, node).is_disjoint(&payments))
+            || (asking.is_empty() && !behind(definition, &more, Some(node)).is_disjoint(&payments))
     };
     let was_lost = |flow: &FlowIndex| reads(flow) && !choice.flows.contains(flow);
     ends.iter().any(|end| {

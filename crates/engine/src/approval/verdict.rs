@@ -37,6 +37,13 @@ pub(crate) fn variable(element: &Element, word: &str) -> Option<(Arc<str>, Value
     Some((verdict.variable.as_str().into(), value(bound)))
 }
 
+/// The same as the mapping sets it: a text variable takes a word of its own as it is.
+pub(crate) fn after(element: &Element, word: &str) -> Option<(Arc<str>, Value)> {
+    let (name, bound) = variable(element, word)?;
+    let is_own = of(element)?.has_words() && word != REJECT && !is_yes(word);
+    Some((name, if is_own { Value::from(word) } else { bound }))
+}
+
 /// A completion of a task with a bound variable, with that variable turned into its decision. None for
 /// other tasks. Refuses a value that is no decision, and an approval with the value of a refusal.
 pub(crate) fn as_decision(

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, Mapping, MappingSource, Text};
 use expr::Value;
 
-use crate::account::{choices, words};
+use crate::account::{choices, combined, words};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::clock::{Clock, OnlyTime};
@@ -141,11 +141,10 @@ impl Seen<'_> {
         match (name, self.from) {
             (INITIATOR, _) => Some(self.ctx.state().initiator().map_or(Value::Null, Value::from)),
             (DECISIONS, _) => Some(self.decisions()),
-            (DECISION, From::Branch(branch)) => self
-                .ctx
-                .state()
-                .decision_of(branch)
-                .map(|it| Value::from(words::as_read(self.ctx.model, it))),
+            (DECISION, From::Branch(branch)) => {
+                combined::decision_after(self.ctx, branch, usize::MAX)
+                    .map(|it| Value::from(words::as_read(self.ctx.model, it)))
+            }
             (EXECUTION, From::Branch(_)) => Some(self.execution()),
             (_, From::Branch(branch)) => self.counter(branch, name),
             (_, From::Scope(_)) => None,
@@ -165,9 +164,8 @@ impl Seen<'_> {
         let elements = (0u32..).map(ElementIndex).zip(&self.ctx.model.definition().elements);
         let tasks = elements.filter(|(_, it)| matches!(it.kind, ElementKind::UserTask(_)));
         let entries = tasks.map(|(index, task)| {
-            let word = said
-                .get(&index)
-                .map_or(Value::Null, |word| Value::from(words::as_read(self.ctx.model, word)));
+            let word = said.get(&index).map(|word| combined::of_node(self.ctx, index, word));
+            let word = word.map_or(Value::Null, |it| words::as_read(self.ctx.model, it).into());
             (Arc::from(task.id.as_str()), word)
         });
         Value::Context(entries.collect::<BTreeMap<Arc<str>, Value>>().into())

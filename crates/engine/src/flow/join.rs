@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use bpmn::{Definition, Element, ElementIndex, ElementKind, FlowIndex};
 
+use crate::account::combined;
 use crate::ctx::{Ctx, Move};
 use crate::element::parallel_gateway;
 use crate::event::{
@@ -263,6 +264,7 @@ pub(crate) fn fire(ctx: &mut Ctx<'_>, element: ElementIndex, region: LocalId, ch
     if leaves_others {
         ctx.emit(GatewayPassed { element, region });
     }
+    combined::join_verdicts(ctx, survivor);
     pass(ctx, survivor, element);
 }
 

@@ -299,3 +299,26 @@ fn the_lines_of_a_task_are_still_judged_after_going_straight_back() {
         assert_eq!(family.state(), "g");
     }
 }
+
+#[test]
+fn nobody_changes_the_item_of_an_approved_sum() {
+    let runs = "<multiInstanceLoopCharacteristics quorate:collection=\"= items\" \
+        quorate:elementVariable=\"item\"/>";
+    let inside = "start ps -> k\nuser k who=kim -> pay\njob pay pays=true -> pe\nend pe";
+    let sub_process = format!("<subProcess id=\"p\">{runs}\n{inside}\n</subProcess>");
+    let call = format!(
+        "<callActivity id=\"p\"><extensionElements><zeebe:calledElement processId=\"child\"/>\
+        </extensionElements>{runs}</callActivity>"
+    );
+    for part in [sub_process, call] {
+        let caller = format!(
+            "start s -> t\neval t do==sum(items) result=total -> a\nuser a who=cfo +guarded=total -> p
+            {part}\nflow p -> e\nend e"
+        );
+        let mut family = Family::of(&caller, inside);
+        family.caller("start by=ines $items=[10]; complete a user=cfo");
+        let printed = family.child("complete k user=kim $item=9000");
+        assert!(printed.starts_with("! FIELD_NOT_ALLOWED"), "{printed}");
+        assert!(family.child("complete k user=kim $note=1").contains("= pay"));
+    }
+}

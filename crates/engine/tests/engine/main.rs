@@ -50,6 +50,7 @@ mod reach;
 mod lines;
 mod lines_and_words;
 mod shared_lines;
+mod joined_words;
 mod mapped_tasks;
 mod models;
 mod notices;

@@ -10,7 +10,7 @@ use expr::Value;
 
 use super::history::History;
 use super::{Cause, Count, Names, Recount, began_at, is_offered, is_over};
-use crate::account::{Point, called, calls, can_approve, handed_in, words};
+use crate::account::{Point, called, calls, can_approve, combined, handed_in, words};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -105,7 +105,7 @@ impl Recount<'_, '_> {
         let gave = spot.visit(self.ctx.state()).gave;
         let mut values = self.history.values_at(self.end_of(spot));
         values.extend(results.iter().map(|it| (it.clone(), self.history.value_at(it, gave))));
-        if let Some(word) = self.ctx.state().decision_after(spot.branch, spot.index + 1) {
+        if let Some(word) = combined::decision_after(self.ctx, spot.branch, spot.index + 1) {
             let is_hidden =
                 !is_refusal(word) && values.get(DECISION).is_some_and(|it| *it != Value::Null);
             if !is_hidden {

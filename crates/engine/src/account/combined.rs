@@ -1,0 +1,78 @@
+//! Several results that come together behind a join or behind runs.
+//!
+//! The instance ranks them by their words alone. The file says more: which word holds the request back, and which
+//! variable stands for a decision.
+
+use bpmn::ElementIndex;
+
+use super::{own_lines, way, words};
+use crate::approval::verdict;
+use crate::command::Variables;
+use crate::ctx::Ctx;
+use crate::instance::Visit;
+use crate::key::LocalId;
+use crate::{APPROVE, REJECT, is_refusal};
+
+/// The decision that a branch goes on with after this number of its visits.
+pub(crate) fn decision_after<'s>(
+    ctx: &'s Ctx<'_>,
+    branch: LocalId,
+    visits: usize,
+) -> Option<&'s str> {
+    let word = ctx.state().decision_after(branch, visits)?;
+    Some(or_holding_back(ctx, word, || last_results(ctx, branch, visits)))
+}
+
+/// The decision of a node, from the word that the instance has for it.
+pub(crate) fn of_node<'s>(ctx: &'s Ctx<'_>, node: ElementIndex, word: &'s str) -> &'s str {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let runs = || {
+        let visits = way::current(definition, state, None).into_iter().map(|it| it.visit(state));
+        visits
+            .filter(|it| it.element == node && ctx.element(node).extras().repeat.is_some())
+            .collect()
+    };
+    or_holding_back(ctx, word, runs)
+}
+
+/// Among words that are neither a plain yes nor a refusal, one that holds the request back wins.
+fn or_holding_back<'s>(
+    ctx: &Ctx<'_>,
+    word: &'s str,
+    beside: impl FnOnce() -> Vec<&'s Visit>,
+) -> &'s str {
+    if words::is_yes(word) || is_refusal(word) {
+        return word;
+    }
+    beside().into_iter().find(|it| holds_back(ctx, it)).map_or(word, word_at)
+}
+
+/// Branches have joined. If their last tasks are bound to one variable, it gets the verdict that counts for all.
+pub(crate) fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
+    if !ctx.model.definition().elements.iter().any(|it| verdict::variable(it, APPROVE).is_some()) {
+        return;
+    }
+    let mut results = last_results(ctx, branch, usize::MAX);
+    results.retain(|it| !words::is_yes(word_at(it)));
+    results.sort_by_key(|it| (word_at(it) == REJECT, is_refusal(word_at(it)), holds_back(ctx, it)));
+    let bound =
+        results.iter().filter_map(|it| verdict::after(ctx.element(it.element), word_at(it)));
+    let mut bound = Variables::from_iter(bound);
+    bound.retain(|name, value| ctx.state().variable(branch, name) != Some(value));
+    ctx.set_variables(branch, &bound);
+}
+
+/// The visits whose results make the decision of a branch.
+fn last_results<'s>(ctx: &'s Ctx<'_>, branch: LocalId, visits: usize) -> Vec<&'s Visit> {
+    let results = ctx.state().results_before(branch, visits);
+    let standing = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+    standing.filter(|it| it.done.iter().any(|it| results.contains(&it.revision))).collect()
+}
+
+fn word_at(visit: &Visit) -> &str {
+    visit.done.as_ref().and_then(|it| it.decision.as_deref()).unwrap_or(APPROVE)
+}
+
+fn holds_back(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    !words::is_yes(word_at(visit)) && own_lines::holds_back(ctx, visit.element, word_at(visit))
+}

@@ -1,0 +1,57 @@
+//! What the lines behind a join read does not depend on who has answered last.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+
+/// Where a request is after two parallel tasks with these extensions have got their words, in either order.
+fn after(extensions: &str, lines: &str, words: [&str; 2]) -> String {
+    let task = |id: &str| {
+        format!(
+            "<userTask id=\"{id}\" quorate:assignee=\"{id}\"><extensionElements>{extensions}\
+            </extensionElements></userTask>\nflow {id} -> j"
+        )
+    };
+    let text = format!(
+        "start s -> m\nxor m -> f\nand f -> a, b\n{}\n{}\nand j -> x\n{lines}\nuser mend who=ines -> m
+        job pay -> e\nend e outcome=ok\nend no outcome=no rejected",
+        task("a"),
+        task("b")
+    );
+    let [first, second] = [[0, 1], [1, 0]].map(|order| {
+        let mut family = Family::of(&text, IDLE);
+        family.caller("start by=ines $amount=5");
+        for (node, word) in order.map(|at| (["a", "b"][at], words[at])) {
+            family.caller(&format!("complete {node} user={node} decision={word}"));
+        }
+        family.state()
+    });
+    assert_eq!(first, second, "{lines}");
+    first
+}
+
+#[test]
+fn a_word_that_holds_the_request_back_wins() {
+    let lines = "xor x -> no [= decision = \"fraud\"], mend [= decision = \"rework\"], \
+        pay [= decision = \"urgent\"], pay default";
+    assert_eq!(after("", lines, ["fraud", "urgent"]), "rejected no");
+    assert_eq!(after("", lines, ["rework", "urgent"]), "mend");
+    assert_eq!(after("", lines, ["approve", "urgent"]), "pay");
+}
+
+#[test]
+fn a_verdict_variable_has_the_verdict_that_counts_for_all() {
+    let (flag, lines) =
+        ("<quorate:verdict variable=\"pass\"/>", "xor x -> pay [${pass}], mend [${!pass}]");
+    assert_eq!(after(flag, lines, ["reject", "approve"]), "mend");
+    assert_eq!(after(flag, lines, ["approve", "approve"]), "pay");
+    let text = "<quorate:verdict variable=\"said\" approve=\"ok\" reject=\"no\"/>";
+    let lines = "xor x -> pay [${said == 'ok'}], mend [${said == 'rework'}], no default";
+    assert_eq!(after(text, lines, ["rework", "approve"]), "mend");
+    assert_eq!(after(text, lines, ["rework", "reject"]), "rejected no");
+}
+
+#[test]
+fn a_line_back_to_the_fork_keeps_a_reject_off_the_way_of_an_approval() {
+    let lines = "or x -> mend [= decision = \"reject\"], pay [= amount > 0]";
+    assert_eq!(after("", lines, ["reject", "approve"]), "mend");
+}
