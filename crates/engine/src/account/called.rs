@@ -13,7 +13,8 @@ use super::refusals::Read;
 use super::shared_lines::has_fallen_through;
 use super::trail::{Trail, is_told_apart};
 use super::{
-    Entry, Point, calls, can_reach, choices, copies, refusals, refused_ends, rests, way, words,
+    Entry, Point, calls, can_reach, choices, copies, handed_in, refusals, refused_ends, rests, way,
+    words,
 };
 use crate::back::Spot;
 use crate::command::{Command, Variables};
@@ -306,13 +307,23 @@ fn overwritten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
                     || there.state().writer_of(own).is_some_and(|it| votes.contains(&it.vote)))
         })
     };
+    // A result may go into another part of a variable than the guard has got.
+    let is_handed_alike = |there: &Ctx<'_>, name: &str| {
+        let now = handed_in::given(ctx, (spot.branch, visit.element), Variables::new());
+        let mut handed = calls::handed(ctx.model, visit.element, name);
+        handed.retain(|it| choices::is_guarded(there, it));
+        let own = |it: &str| there.state().variable(Instance::ROOT_BRANCH, it);
+        !handed.is_empty() && handed.iter().all(|it| own(it).is_some() && own(it) == now.get(&**it))
+    };
     let mut results = rests::changed(state, spot.branch, visit.gave, 0);
     results.retain(|it| {
         it.was_set()
             && (visit.gave..visit.left).contains(&state.changed_at(&it.name))
             && state.account().waived_at(DebtKind::Value, visit.gave).is_none()
             && calls::rests_on(ctx, visit.element, &it.name, false)
-            && inside(ctx, child, |there| is_approved(there, &it.name)) == Some(false)
+            && inside(ctx, child, |there| {
+                is_approved(there, &it.name) || is_handed_alike(there, &it.name)
+            }) == Some(false)
     });
     let names = Vec::from_iter(results.iter().map(|it| it.name.to_string()));
     (!names.is_empty())

@@ -5,7 +5,7 @@
 
 use bpmn::ElementIndex;
 
-use super::{own_lines, way, words};
+use super::{way, weight, words};
 use crate::approval::verdict;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -20,7 +20,7 @@ pub(crate) fn decision_after<'s>(
     visits: usize,
 ) -> Option<&'s str> {
     let word = ctx.state().decision_after(branch, visits)?;
-    Some(or_holding_back(ctx, word, || last_results(ctx, branch, visits)))
+    Some(or_heavier(ctx, word, || last_results(ctx, branch, visits)))
 }
 
 /// The decision of a node, from the word that the instance has for it.
@@ -32,11 +32,11 @@ pub(crate) fn of_node<'s>(ctx: &'s Ctx<'_>, node: ElementIndex, word: &'s str) -
             .filter(|it| it.element == node && ctx.element(node).extras().repeat.is_some())
             .collect()
     };
-    or_holding_back(ctx, word, runs)
+    or_heavier(ctx, word, runs)
 }
 
-/// Among words that are neither a plain yes nor a refusal, one that holds the request back wins.
-fn or_holding_back<'s>(
+/// Among words that are neither a plain yes nor a refusal, a heavier one wins.
+fn or_heavier<'s>(
     ctx: &Ctx<'_>,
     word: &'s str,
     beside: impl FnOnce() -> Vec<&'s Visit>,
@@ -44,7 +44,11 @@ fn or_holding_back<'s>(
     if words::is_yes(word) || is_refusal(word) {
         return word;
     }
-    beside().into_iter().find(|it| holds_back(ctx, it)).map_or(word, word_at)
+    let all = beside();
+    if all.iter().all(|it| word_at(it) == word || words::is_yes(word_at(it))) {
+        return word;
+    }
+    all.into_iter().max_by_key(|it| (weight_at(ctx, it), word_at(it) == word)).map_or(word, word_at)
 }
 
 /// Branches have joined. If their last tasks are bound to one variable, it gets the verdict that counts for all.
@@ -54,7 +58,7 @@ pub(crate) fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
     }
     let mut results = last_results(ctx, branch, usize::MAX);
     results.retain(|it| !words::is_yes(word_at(it)));
-    results.sort_by_key(|it| (word_at(it) == REJECT, is_refusal(word_at(it)), holds_back(ctx, it)));
+    results.sort_by_key(|it| (word_at(it) == REJECT, is_refusal(word_at(it)), weight_at(ctx, it)));
     let bound =
         results.iter().filter_map(|it| verdict::after(ctx.element(it.element), word_at(it)));
     let mut bound = Variables::from_iter(bound);
@@ -73,6 +77,6 @@ fn word_at(visit: &Visit) -> &str {
     visit.done.as_ref().and_then(|it| it.decision.as_deref()).unwrap_or(APPROVE)
 }
 
-fn holds_back(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    !words::is_yes(word_at(visit)) && own_lines::holds_back(ctx, visit.element, word_at(visit))
+fn weight_at(ctx: &Ctx<'_>, visit: &Visit) -> weight::Weight {
+    weight::of(ctx, visit.element, word_at(visit))
 }

@@ -12,6 +12,7 @@ mod way;
 pub(crate) mod words;
 pub(crate) mod refusals;
 pub(crate) mod combined;
+pub(crate) mod weight;
 mod trail;
 mod shared_lines;
 pub(crate) mod own_lines;

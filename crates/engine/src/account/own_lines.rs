@@ -91,17 +91,6 @@ fn objecting(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(ElementIndex, bool)> {
     refused.chain(with_word.map(|it| (it.element, false))).collect()
 }
 
-/// True if a line that names a word leads only to a rejected end, or back to a node.
-pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
-    let definition = ctx.model.definition();
-    let mut lines = definition.elements.iter().flat_map(|it| &it.outgoing);
-    lines.any(|flow| {
-        let condition = definition.flow(*flow).condition.as_ref();
-        condition.is_some_and(|it| ctx.model.program(it).texts().any(|it| it == word))
-            && !leads_on(definition, *flow, node)
-    })
-}
-
 /// True if a line can lead to an approval without passing a node, or a fork that always starts it.
 pub(super) fn leads_on(definition: &Definition, flow: FlowIndex, node: ElementIndex) -> bool {
     let avoids = |flow: FlowIndex, wall| {

@@ -14,13 +14,14 @@ use super::own_lines::{behind, is_part_of, leads_on};
 use super::trail::{asks_more, is_result};
 use super::way::{is_decision, reach_until};
 use super::{Point, calls};
+use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::event::OutcomeClass;
 use crate::flow::route;
-use crate::instance::{DECISION, OUTCOME_VARIABLES};
+use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES};
 use crate::key::LocalId;
 use crate::{APPROVE, is_refusal};
 
@@ -83,6 +84,29 @@ pub(super) fn of_approval(
     let end = ["", OutcomeClass::Completed.as_str()].map(Value::from);
     let end = OUTCOME_VARIABLES.map(Arc::from).into_iter().zip(end).collect();
     Sources::of_lines(ctx, element).choose(ctx, (branch, element), &values, &end)
+}
+
+/// The same if one node had said a word instead. `is_last` makes it the `decision` there.
+pub(super) fn of_word(
+    ctx: &Ctx<'_>,
+    element: ElementIndex,
+    (node, word): (ElementIndex, &str),
+    is_last: bool,
+) -> Vec<FlowIndex> {
+    let tasks = ctx.model.definition().elements.iter().filter(|it| is_decision(it));
+    let mut all =
+        Variables::from_iter(tasks.clone().map(|it| (it.id.as_str().into(), APPROVE.into())));
+    all.insert(ctx.element(node).id.as_str().into(), word.into());
+    let mut said = Variables::from_iter(tasks.filter_map(|it| verdict::after(it, APPROVE)));
+    said.extend(verdict::after(ctx.element(node), word));
+    said.insert(DECISIONS.into(), Value::Context(all.into()));
+    said.insert(DECISION.into(), if is_last { word } else { APPROVE }.into());
+    Sources::of_lines(ctx, element).choose(
+        ctx,
+        (Instance::ROOT_BRANCH, element),
+        &Variables::new(),
+        &said,
+    )
 }
 
 /// The payments that some lines can lead to before anybody else decides.
@@ -180,17 +204,18 @@ impl<'m> Sources<'m> {
         })
     }
 
-    /// The lines that an element takes with some values. A condition that fails is false.
+    /// The lines that an element takes with some values. What is `given` is not computed, and a condition that
+    /// fails is false.
     fn choose(
         &self,
         ctx: &Ctx<'_>,
         (branch, element): (LocalId, ElementIndex),
         values: &Variables,
-        end: &Variables,
+        given: &Variables,
     ) -> Vec<FlowIndex> {
         let mut values = values.clone();
-        values.extend(end.clone());
-        for (name, formula) in &self.steps {
+        values.extend(given.clone());
+        for (name, formula) in self.steps.iter().filter(|it| !given.contains_key(it.0)) {
             let value = evaluate::value_with(ctx, branch, formula, &values);
             values.insert((*name).clone(), value.unwrap_or(Value::Null));
         }

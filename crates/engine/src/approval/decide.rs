@@ -1,13 +1,16 @@
 //! A person decides a work item. Then either it is the next person's turn, or the task ends and the
 //! flow leaves the node.
 
+use std::cmp::Reverse;
+
 use bpmn::{Approval, ElementIndex, ElementKind, OnReject};
 
 use super::copies::copies_decided;
 use super::outdated_votes::{ask_again, note_what_is_seen};
 use super::vote;
 use super::{absent_holder, steps};
-use crate::account::{own_lines, refusals, words};
+use crate::account::weight::{self, Weight};
+use crate::account::{refusals, words};
 use crate::back;
 use crate::command::{Operator, Variables};
 use crate::ctx::{Ctx, Move};
@@ -273,13 +276,12 @@ pub(crate) fn conclude(
     leave(ctx, branch, element, word, by, opinion.as_deref());
 }
 
-/// A word of a vote that a line behind the node names, such as `rework`. No approval beside it takes its place,
-/// and a word that holds the request back wins over one that leads on.
+/// The heaviest word of a vote that has a way of its own, such as `rework`. No approval beside it takes its place.
 fn word_with_a_line(ctx: &Ctx<'_>, id: LocalId, node: ElementIndex) -> Option<String> {
     let (task, rules) = task_and_rules(ctx, id)?;
-    let has_line = |word: &&str| readers::words_behind(ctx.model, node).contains(word);
-    let named = vote::own_words(rules, task).filter(has_line);
-    named.min_by_key(|word| !own_lines::holds_back(ctx, node, word)).map(str::to_owned)
+    let weighed = vote::own_words(rules, task).map(|word| (weight::of(ctx, node, word), word));
+    let heaviest = weighed.filter(|it| it.0 > Weight::Plain).min_by_key(|it| Reverse(it.0));
+    heaviest.map(|it| it.1.to_owned())
 }
 
 /// The opinion of the person who rejected last.

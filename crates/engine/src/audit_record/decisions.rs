@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 
 use super::history::History;
 use super::parts::{self, bare, time};
-use crate::account::{self, own_lines};
+use crate::account::{self, weight};
 use crate::approval::valid_decisions;
 use crate::data::fields::columns;
 use crate::instance::DECISION;
@@ -13,7 +13,6 @@ use crate::{
     Assigned, AssignedHow, Automatic, CallEvent, Carried, ClosedHow, DecisionsUndone, Event,
     ItemChange, ItemChanged, ItemState, LocalId, NewItem, RETURN, SignatureKind, TaskData,
     TaskEvent, VariableEvent, Variables, VotePart, WorkItem, approval, fields_of, is_refusal,
-    is_yes,
 };
 
 /// People who have got a work item in the place of somebody else.
@@ -178,9 +177,9 @@ impl History {
     /// What a word that is no refusal amounts to.
     fn yes(&self, node: ElementIndex, word: Option<&str>, plain: &'static str) -> &'static str {
         let holds_back = |word| {
-            account::reading(&self.model, &self.state, |it| own_lines::holds_back(it, node, word))
+            account::reading(&self.model, &self.state, |it| weight::holds_back(it, node, word))
         };
-        if word.is_some_and(|it| !is_yes(it) && holds_back(it)) { "held_back" } else { plain }
+        if word.is_some_and(|it| holds_back(it)) { "held_back" } else { plain }
     }
 
     /// True for a decision in a task that the file gives to the initiator.

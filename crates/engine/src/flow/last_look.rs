@@ -6,7 +6,7 @@
 use bpmn::{ElementIndex, ElementKind, Trigger};
 use expr::Value;
 
-use crate::account::{self, Point, calls, own_lines, rests};
+use crate::account::{self, Point, calls, rests, weight};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -95,7 +95,7 @@ fn says_no(ctx: &Ctx<'_>, branch: LocalId, host: ElementIndex) -> bool {
     let state = ctx.state();
     let word = state.branch(branch).path.last().and_then(|it| state.decision_at(it));
     let rejected = Value::from(OutcomeClass::Rejected.as_str());
-    word.is_some_and(|it| is_refusal(it) || own_lines::holds_back(ctx, host, it))
+    word.is_some_and(|it| is_refusal(it) || weight::holds_back(ctx, host, it))
         || (matches!(ctx.element(host).kind, ElementKind::CallActivity(_))
             && state.variable(branch, OUTCOME_VARIABLES[1]) == Some(&rejected))
 }

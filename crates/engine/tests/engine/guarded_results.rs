@@ -322,3 +322,40 @@ fn nobody_changes_the_item_of_an_approved_sum() {
         assert!(family.child("complete k user=kim $note=1").contains("= pay"));
     }
 }
+
+#[test]
+fn a_guarded_running_total_is_not_added_up_twice() {
+    let text = format!(
+        "start s -> k\n{}\nsub p -> x {{\n<multiInstanceLoopCharacteristics isSequential=\"true\" \
+        quorate:collection=\"= items\" quorate:elementVariable=\"item\"/>\nstart ps -> t\n{}\nend pe\n}}
+        xor x -> g [= total > 1000], b default\n{CFO} -> b\n{BUY}",
+        script("k", "total", "0", "p"),
+        script("t", "total", "total + item", "pe")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $items=[-4500,100]; complete b user=bob $items=[5000,100]");
+    assert_eq!((family.state(), value(&family, "total")), ("g".into(), "5100".into()));
+}
+
+#[test]
+fn a_call_may_hand_a_result_back_into_the_object_that_it_has_read() {
+    let called = "start s -> z\nuser z who=zed +guarded=amount -> e\nend e";
+    for (source, target, is_paid) in
+        [("note", "note", true), ("amount", "amount", true), ("note", "amount", false)]
+    {
+        let caller = format!(
+            "start s -> c\n<callActivity id='c'><extensionElements><zeebe:calledElement processId='child' \
+            propagateAllChildVariables='false'/><zeebe:ioMapping><zeebe:input source='= order.amount' \
+            target='amount'/><zeebe:output source='= {source}' target='order.{target}'/>\
+            </zeebe:ioMapping></extensionElements></callActivity>\nflow c -> pay\njob pay -> e\nend e"
+        );
+        let mut family = Family::of(&caller, called);
+        family.members[0].may_stop = true;
+        family.caller("start by=ines $order={\"amount\":5} $note=900");
+        family.child(&format!(
+            "complete z user=zed $amount={}",
+            if source == "amount" { 4 } else { 5 }
+        ));
+        assert_eq!(family.state() == "pay", is_paid, "{source} {target}: {}", family.state());
+    }
+}

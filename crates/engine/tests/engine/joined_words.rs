@@ -39,6 +39,30 @@ fn a_word_that_holds_the_request_back_wins() {
 }
 
 #[test]
+fn a_listed_word_counts_by_its_way_even_if_no_line_names_it() {
+    let words = "<quorate:approval words=\"rework,urgent\"/>";
+    let lines = "xor x -> pay [= decision = \"approve\" or decision = \"urgent\"], mend default";
+    assert_eq!(after(words, lines, ["rework", "urgent"]), "mend");
+    let by_word = "c [= decision = \"escalate\"], pay [= decision = \"urgent\"], pay default";
+    for (lines, first, second, wanted) in [
+        ("pay [= decision = \"approve\"], mend default", "approve", "rework", "mend"),
+        ("mend [= decision != \"approve\"], pay default", "rework", "rework", "mend"),
+        (by_word, "urgent", "escalate", "c"),
+        (by_word, "escalate", "urgent", "c"),
+        (by_word, "rework", "approve", "pay"),
+    ] {
+        let text = format!(
+            "start s -> a\nuser a who=p,q +mode=all +words=rework,urgent,escalate -> x\nxor x -> {lines}
+            user c who=ceo -> pay\nuser mend who=ines -> a\njob pay -> e\nend e"
+        );
+        let mut family = Family::of(&text, IDLE);
+        family.caller(&format!("start by=ines; complete a user=p decision={first}"));
+        family.caller(&format!("complete a user=q decision={second}"));
+        assert_eq!(family.state(), wanted, "{lines}");
+    }
+}
+
+#[test]
 fn a_verdict_variable_has_the_verdict_that_counts_for_all() {
     let (flag, lines) =
         ("<quorate:verdict variable=\"pass\"/>", "xor x -> pay [${pass}], mend [${!pass}]");

@@ -10,7 +10,7 @@ use expr::Value;
 
 use super::force::{Force, of_process};
 use super::reach::Stake;
-use crate::account::{self, called, own_lines, rests, words};
+use crate::account::{self, called, rests, weight, words};
 use crate::back::rules_of;
 use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
@@ -140,9 +140,7 @@ fn cast(
             note.values.entry(name.clone()).or_insert_with(|| then.map_or(Value::Null, kept));
         }
     }
-    let holds_back = |word: &str| {
-        word == RETURN || (!words::is_yes(word) && own_lines::holds_back(ctx, vote.element, word))
-    };
+    let holds_back = |word: &str| word == RETURN || weight::holds_back(ctx, vote.element, word);
     let counted = CountedVote {
         instance: state.key(),
         vote: vote.revision,
