@@ -9,7 +9,7 @@ use super::{way, weight, words};
 use crate::approval::verdict;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::instance::Visit;
+use crate::instance::{DECISION, Instance, Visit};
 use crate::key::LocalId;
 use crate::{APPROVE, REJECT, is_refusal};
 
@@ -21,6 +21,17 @@ pub(crate) fn decision_after<'s>(
 ) -> Option<&'s str> {
     let word = ctx.state().decision_after(branch, visits)?;
     Some(or_heavier(ctx, word, || last_results(ctx, branch, visits)))
+}
+
+/// The variables of the process, with that decision.
+pub(crate) fn variables(ctx: &Ctx<'_>) -> Variables {
+    let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
+    let mut variables = state.variables();
+    let word =
+        decision_after(ctx, root, usize::MAX).filter(|it| Some(*it) != state.decision_of(root));
+    let word = word.filter(|_| state.variable_decision(root).is_none());
+    variables.extend(word.map(|it| (DECISION.into(), it.into())));
+    variables
 }
 
 /// The decision of a node, from the word that the instance has for it.
@@ -35,17 +46,18 @@ pub(crate) fn of_node<'s>(ctx: &'s Ctx<'_>, node: ElementIndex, word: &'s str) -
     or_heavier(ctx, word, runs)
 }
 
-/// Among words that are neither a plain yes nor a refusal, a heavier one wins.
+/// A heavier word wins, but only a refusal wins over a refusal.
 fn or_heavier<'s>(
     ctx: &Ctx<'_>,
     word: &'s str,
     beside: impl FnOnce() -> Vec<&'s Visit>,
 ) -> &'s str {
-    if words::is_yes(word) || is_refusal(word) {
+    if words::is_yes(word) {
         return word;
     }
-    let all = beside();
-    if all.iter().all(|it| word_at(it) == word || words::is_yes(word_at(it))) {
+    let mut all = beside();
+    all.retain(|it| is_refusal(word_at(it)) == is_refusal(word));
+    if all.iter().all(|it| word_at(it) == word) {
         return word;
     }
     all.into_iter().max_by_key(|it| (weight_at(ctx, it), word_at(it) == word)).map_or(word, word_at)
@@ -57,8 +69,13 @@ pub(crate) fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
         return;
     }
     let mut results = last_results(ctx, branch, usize::MAX);
-    results.retain(|it| !words::is_yes(word_at(it)));
-    results.sort_by_key(|it| (word_at(it) == REJECT, is_refusal(word_at(it)), weight_at(ctx, it)));
+    if results.iter().all(|it| words::is_yes(word_at(it))) {
+        return;
+    }
+    results.sort_by_cached_key(|it| {
+        let word = word_at(it);
+        (is_refusal(word), weight_at(ctx, it), word == REJECT, !words::is_yes(word))
+    });
     let bound =
         results.iter().filter_map(|it| verdict::after(ctx.element(it.element), word_at(it)));
     let mut bound = Variables::from_iter(bound);

@@ -8,6 +8,8 @@
 mod stale;
 mod results;
 mod unknown;
+mod rounds;
+pub(super) mod members;
 pub(super) mod overwritten;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -272,6 +274,7 @@ impl<'w, 'a> Walk<'w, 'a> {
                 && !computed::was_own(self.ctx, branch, &it.name)
                 && !is_computed_on(self.ctx, &it.name, step.visit, since)
                 && !has_computed(self.ctx, step.visit, &it.name)
+                && !rounds::is_for_later_round(self.ctx, step.spot, &it.name, since)
             {
                 let value = state.variable(branch, &it.name).cloned().unwrap_or(Value::Null);
                 seen.make_way(&it.name, since);

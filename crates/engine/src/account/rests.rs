@@ -243,6 +243,7 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     if !is_covered {
         chosen.extend(choices::outdated_by(ctx, branch, visit));
         chosen.extend(of_skip(ctx, branch, visit));
+        chosen.extend(derived::members::stale(ctx, branch, visit));
     }
     let source = ctx.element(node);
     // A repeated task may have had no run at all.

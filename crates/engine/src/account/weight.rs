@@ -3,64 +3,102 @@
 //! The lines behind the node are followed with the word, and again with an approval. So it does not matter whether
 //! a condition names the word, or a default line takes it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{Definition, ElementIndex, ElementKind, FlowIndex};
 
 use super::own_lines::leads_on;
 use super::way::is_decision;
-use super::{Point, shared_lines, words};
-use crate::APPROVE;
+use super::{Point, called, calls, can_approve, has_effect, shared_lines, words};
 use crate::ctx::Ctx;
 use crate::model::{Role, readers};
+use crate::{APPROVE, is_refusal};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Weight {
+    /// It leaves out somebody whom an approval would ask.
+    Spares,
     /// It goes the way of an approval, and no line names it.
     Plain,
     /// It has a way of its own.
     Leads,
     /// That way asks somebody whom an approval would spare.
     Asks,
-    /// That way leads only to a rejected end, or back to the node.
-    HoldsBack,
+    /// That way leaves out work of an approval or its end, and pays nothing.
+    Stops,
+    /// That way leads back to the node.
+    GoesBack,
+    /// That way leads only to a rejected end.
+    Ends,
 }
 
 pub(crate) fn of(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> Weight {
     if words::is_yes(word) {
         return Weight::Plain;
     }
-    if has_line_back(ctx, node, word) {
-        return Weight::HoldsBack;
-    }
-    let is_named = readers::words_behind(ctx.model, node).contains(word);
-    if !is_named && !words::are_listed(ctx.model, node).any(|it| it == word) {
-        return Weight::Plain;
-    }
-    let [own, approved] = [word, APPROVE].map(|it| Way::of(ctx, node, it));
-    if !own.turns.is_subset(&approved.turns) {
-        Weight::HoldsBack
-    } else if own.elements.difference(&approved.elements).any(|it| is_decision(ctx.element(*it))) {
-        Weight::Asks
-    } else if is_named || own.elements != approved.elements {
-        Weight::Leads
-    } else {
-        Weight::Plain
-    }
+    let is_known = is_refusal(word) || words::are_listed(ctx.model, node).any(|it| it == word);
+    behind(ctx, node, word, is_known)
 }
 
 pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
-    of(ctx, node, word) == Weight::HoldsBack
+    of(ctx, node, word) >= Weight::GoesBack
 }
 
-/// True if a line that names a word holds it back, even if that line needs other values too.
-fn has_line_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
+/// The weight for the lines behind a task or a call, and for those of the callers. A free word counts only if a
+/// line names it.
+fn behind(ctx: &Ctx<'_>, node: ElementIndex, word: &str, is_known: bool) -> Weight {
+    let is_named = readers::words_behind(ctx.model, node).contains(word);
+    let own = if is_known || is_named { by_ways(ctx, node, word, is_named) } else { Weight::Plain };
+    let in_caller = ctx.state().parent().and_then(|parent| {
+        called::inside(ctx, parent.instance, |caller| {
+            Some(behind(caller, caller.state().activity(parent.call)?.element, word, is_known))
+        })?
+    });
+    let all = [Some(own), by_name(ctx, node, word), in_caller].into_iter().flatten();
+    all.filter(|it| *it != Weight::Plain).max().unwrap_or(Weight::Plain)
+}
+
+fn by_ways(ctx: &Ctx<'_>, node: ElementIndex, word: &str, is_named: bool) -> Weight {
+    let [own, approved] = [word, APPROVE].map(|it| Way::of(ctx, node, it));
+    let asks_more = |one: &Way, other: &Way| {
+        one.elements.difference(&other.elements).any(|it| is_decision(ctx.element(*it)))
+    };
+    let is_goal = |it: &ElementIndex| {
+        let source = ctx.element(*it);
+        has_effect(source) || matches!(&source.kind, ElementKind::EndEvent(end) if !end.rejected)
+    };
+    let misses_goal = approved.elements.difference(&own.elements).any(is_goal);
+    let turns = own.turns.iter().filter(|it| !approved.turns.contains_key(it.0));
+    match turns.map(|it| *it.1).max() {
+        Some(weight) => weight,
+        None if misses_goal && !own.elements.iter().any(|it| calls::leads_to_payment(ctx, *it)) => {
+            Weight::Stops
+        }
+        None if asks_more(&own, &approved) => Weight::Asks,
+        None if asks_more(&approved, &own) => Weight::Spares,
+        None if is_named || own.elements != approved.elements => Weight::Leads,
+        None => Weight::Plain,
+    }
+}
+
+/// A line that names a word may hold it back, even if that line needs other values too.
+fn by_name(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> Option<Weight> {
     let definition = ctx.model.definition();
-    let mut lines = definition.elements.iter().flat_map(|it| &it.outgoing);
-    lines.any(|flow| {
-        let condition = definition.flow(*flow).condition.as_ref();
+    let lines = definition.elements.iter().flat_map(|it| &it.outgoing).filter(|flow| {
+        let condition = definition.flow(**flow).condition.as_ref();
         condition.is_some_and(|it| ctx.model.program(it).texts().any(|it| it == word))
-            && !leads_on(definition, *flow, node)
+    });
+    // Several nodes may have lines for the same refusal.
+    lines.filter(|_| !is_refusal(word)).filter_map(|it| of_line(definition, *it, node)).max()
+}
+
+/// None for a line that can lead to an approval without the node.
+fn of_line(definition: &Definition, flow: FlowIndex, node: ElementIndex) -> Option<Weight> {
+    let goes_on = can_approve(definition, Point::In(definition.flow(flow).target), None);
+    (!leads_on(definition, flow, node)).then_some(if goes_on {
+        Weight::GoesBack
+    } else {
+        Weight::Ends
     })
 }
 
@@ -69,7 +107,7 @@ fn has_line_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
 struct Way {
     elements: BTreeSet<ElementIndex>,
     /// Those whose lines lead it back, or to a rejected end.
-    turns: BTreeSet<ElementIndex>,
+    turns: BTreeMap<ElementIndex, Weight>,
 }
 
 impl Way {
@@ -88,9 +126,8 @@ impl Way {
                 true => shared_lines::of_word(ctx, element, (node, word), is_last),
                 false => Vec::new(),
             };
-            if flows.iter().any(|it| !leads_on(definition, *it, node)) {
-                way.turns.insert(element);
-            }
+            let turn = flows.iter().filter_map(|it| of_line(definition, *it, node)).max();
+            way.turns.extend(turn.map(|it| (element, it)));
             let mut next =
                 Vec::from_iter(flows.iter().map(|it| Point::In(definition.flow(*it).target)));
             if next.is_empty() {

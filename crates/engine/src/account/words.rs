@@ -228,20 +228,21 @@ pub(crate) fn why_not(
     )
 }
 
-/// The words in `words` of a node and of its process.
+/// The words in `words` of a node and of its process, and those of its deadlines.
 pub(super) fn are_listed(model: &Model, node: ElementIndex) -> impl Iterator<Item = &String> {
-    rules_at(model, node, &TaskOrigin::Flow).words.iter().chain(&model.definition().policies.words)
+    let rules = rules_at(model, node, &TaskOrigin::Flow);
+    let late = rules.deadlines.iter().filter_map(|it| match &it.action {
+        DeadlineAction::Line(word) => Some(word),
+        _ => None,
+    });
+    rules.words.iter().chain(&model.definition().policies.words).chain(late)
 }
 
 /// Those, and the other words that the rules of a node name.
 fn listed(model: &Model, node: ElementIndex) -> Vec<&str> {
     let rules = rules_at(model, node, &TaskOrigin::Flow);
     let asked = rules.opinion_for.iter().chain(&rules.signature_for).filter(|it| *it != EVERY);
-    let late = rules.deadlines.iter().filter_map(|it| match &it.action {
-        DeadlineAction::Line(word) => Some(word),
-        _ => None,
-    });
-    are_listed(model, node).chain(asked).chain(late).map(String::as_str).collect()
+    are_listed(model, node).chain(asked).map(String::as_str).collect()
 }
 
 #[cfg(test)]

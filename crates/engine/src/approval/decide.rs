@@ -252,8 +252,8 @@ pub(crate) fn conclude(
     let left: Vec<LocalId> =
         task.items.iter().filter(|(_, item)| item.is_pending()).map(|(id, _)| *id).collect();
     let opinion = last_reject(task);
-    let is_plain = decision.as_deref().is_none_or(words::is_yes);
-    let decision = is_plain.then(|| word_with_a_line(ctx, id, element)).flatten().or(decision);
+    let result = decision.as_deref().unwrap_or(APPROVE);
+    let decision = heavier_word(ctx, id, result, automatic.is_some()).or(decision);
     let step = steps::step_of(ctx.state(), id);
     for item in left {
         change_item(ctx, item, ItemChange::Closed(ClosedHow::Superseded), None);
@@ -276,12 +276,22 @@ pub(crate) fn conclude(
     leave(ctx, branch, element, word, by, opinion.as_deref());
 }
 
-/// The heaviest word of a vote that has a way of its own, such as `rework`. No approval beside it takes its place.
-fn word_with_a_line(ctx: &Ctx<'_>, id: LocalId, node: ElementIndex) -> Option<String> {
+/// The word that outweighs the result of a task, if one does: `rework` beside approvals, a final refusal beside one
+/// that can be appealed, or an approval beside a shortcut. Those who are silent count with the result.
+fn heavier_word(ctx: &Ctx<'_>, id: LocalId, result: &str, has_silent: bool) -> Option<String> {
     let (task, rules) = task_and_rules(ctx, id)?;
-    let weighed = vote::own_words(rules, task).map(|word| (weight::of(ctx, node, word), word));
-    let heaviest = weighed.filter(|it| it.0 > Weight::Plain).min_by_key(|it| Reverse(it.0));
-    heaviest.map(|it| it.1.to_owned())
+    let mut said = Vec::from_iter(vote::words(rules, task, is_refusal(result)));
+    if said.iter().all(|it| *it == result || (words::is_yes(it) && words::is_yes(result))) {
+        return None;
+    }
+    said.extend((has_silent || !words::is_yes(result)).then_some(result));
+    let node = ctx.state().activity(id)?.element;
+    let weighed = said.into_iter().map(|word| (weight::of(ctx, node, word), word));
+    let (heaviest, word) = weighed.min_by_key(|it| (Reverse(it.0), it.1 != result))?;
+    let word = if heaviest == Weight::Plain && !is_refusal(word) { APPROVE } else { word };
+    // A part of the votes does not lead further than the word of a deadline.
+    let may_win = !has_silent || words::is_yes(result) || heaviest >= Weight::Asks;
+    (may_win && heaviest != weight::of(ctx, node, result)).then(|| word.to_owned())
 }
 
 /// The opinion of the person who rejected last.

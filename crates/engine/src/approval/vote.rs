@@ -111,7 +111,7 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
     let counts = counting_part(rules, task);
     let has_spoken = |item: &WorkItem| !item.is_pending() && !wants_return(rules, item);
     // A word that is no plain yes is meant for a line, so no approval beside it takes its place.
-    let own_word = own_words(rules, task).next().and_then(Verdict::of);
+    let own_word = words(rules, task, false).find(|it| !is_yes(it)).and_then(Verdict::of);
     let is_plain = found.decision.as_deref().is_none_or(is_yes);
     let found = own_word.filter(|_| is_plain && one_is_enough(rules, task)).unwrap_or(found);
     // A lead waits for those whom a voter has added, too.
@@ -123,18 +123,22 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
     items.all(|item| item.added.is_none() || has_spoken(item)).then_some(found)
 }
 
-/// The words of those who count that are neither a plain yes nor a no.
-pub(crate) fn own_words<'t>(rules: &'t Approval, task: &'t Task) -> impl Iterator<Item = &'t str> {
+/// The words of those who count: their refusals, or all others.
+pub(crate) fn words<'t>(
+    rules: &'t Approval,
+    task: &'t Task,
+    refusals: bool,
+) -> impl Iterator<Item = &'t str> {
     let counts = counting_part(rules, task);
     let deciding = task.units.iter().filter(move |unit| unit.part == counts);
-    let open = deciding.filter(|unit| stand(rules, task, unit) != Stand::Rejected);
-    let items = open.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
-    items.filter_map(|item| match &item.state {
-        ItemState::Decided { decision: Some(word), .. } if !is_yes(word) && !is_refusal(word) => {
-            Some(word.as_str())
-        }
+    let units =
+        deciding.filter(move |unit| (stand(rules, task, unit) == Stand::Rejected) == refusals);
+    let items = units.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
+    let said = items.filter_map(|item| match &item.state {
+        ItemState::Decided { decision, .. } => Some(decision.as_deref().unwrap_or(crate::APPROVE)),
         _ => None,
-    })
+    });
+    said.filter(move |word| is_refusal(word) == refusals)
 }
 
 pub(crate) fn wants_return(rules: &Approval, item: &WorkItem) -> bool {

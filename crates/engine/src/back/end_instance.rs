@@ -4,6 +4,7 @@
 use bpmn::Withdraw;
 
 use super::first_decision;
+use crate::account::combined;
 use crate::approval;
 use crate::command::Operator;
 use crate::ctx::Ctx;
@@ -44,7 +45,7 @@ pub(crate) fn finish_with(
 /// Tells the calling instance how this one finished.
 pub(crate) fn tell_caller(ctx: &mut Ctx<'_>, outcome: &Outcome) {
     let Some(caller) = ctx.state().parent() else { return };
-    let variables = ctx.state().variables();
+    let variables = combined::variables(ctx);
     let news = ChildNews::Finished { outcome: outcome.clone(), variables };
     ctx.post(Parcel::ToParent { parent: caller.instance, call: caller.call, news });
 }

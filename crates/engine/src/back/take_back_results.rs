@@ -36,7 +36,10 @@ pub(super) fn of<'v>(
     let mut values = before(ctx, &undone);
     values.retain(|(_, name), _| !causes.iter().any(|it| **it == **name) || ctx.model.grows(name));
     values.extend(counts::without(ctx, &undone));
-    given_back_with(ctx, values, |name| ctx.model.grows(name))
+    // An object also holds what others have entered.
+    given_back_with(ctx, values, |name, before| {
+        !matches!(before, Some(Value::Context(_))) && ctx.model.grows(name)
+    })
 }
 
 /// The same when a person goes back to a node. Then results stay, but for the flags, the counts of approvals, and
@@ -144,16 +147,20 @@ fn is_call(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
 }
 
 fn given_back(ctx: &Ctx<'_>, values: Earlier) -> GivenBack {
-    given_back_with(ctx, values, |_| false)
+    given_back_with(ctx, values, |_, _| false)
 }
 
 /// Of the guarded variables, only those go back that `must`.
-fn given_back_with(ctx: &Ctx<'_>, values: Earlier, must: impl Fn(&str) -> bool) -> GivenBack {
+fn given_back_with(
+    ctx: &Ctx<'_>,
+    values: Earlier,
+    must: impl Fn(&str, Option<&Value>) -> bool,
+) -> GivenBack {
     let mut held: BTreeMap<Holder, BTreeMap<_, _>> = BTreeMap::new();
     for ((holder, name), before) in values {
         if matches!(holder, Holder::Region(_))
             && !before.as_ref().is_some_and(is_digest)
-            && (must(&name) || !choices::is_guarded(ctx, &name))
+            && (must(&name, before.as_ref()) || !choices::is_guarded(ctx, &name))
         {
             held.entry(holder).or_default().insert(name, before);
         }

@@ -359,3 +359,39 @@ fn a_call_may_hand_a_result_back_into_the_object_that_it_has_read() {
         assert_eq!(family.state() == "pay", is_paid, "{source} {target}: {}", family.state());
     }
 }
+
+#[test]
+fn a_member_that_was_computed_from_others_follows_their_change() {
+    let text = format!(
+        "start s -> k\n<userTask id='k'>{}</userTask>\nflow k -> x
+        xor x -> g [= order.eur > 1000], b default\nuser g who=cfo +guarded=order -> b\n{BUY}",
+        mapping("output", "order.amount * 2", "order.eur")
+    );
+    for (sent, wanted) in
+        [("{\"amount\":9000,\"eur\":20}", "k"), ("{\"amount\":10,\"eur\":20,\"n\":1}", "c")]
+    {
+        let mut family = Family::of(&text, IDLE);
+        family.caller("start by=ines $order={\"amount\":10}; complete k");
+        family.caller(&format!("complete b user=bob $order={sent}"));
+        assert_eq!(family.state(), wanted);
+        if wanted == "k" {
+            family.caller("complete k");
+            assert_eq!(family.state(), "g");
+        }
+    }
+}
+
+#[test]
+fn the_next_instalment_is_no_change_of_the_last() {
+    let text = format!(
+        "start s -> r\nuser r who=bob -> t\n{}\nxor x -> g [= paid > 1000], pay default
+        user g who=cfo +guarded=part -> pay\njob pay pays=true -> y\nxor y -> r [= paid < 1100], e default\nend e",
+        script("t", "paid", "paid + part", "x")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $paid=0; complete r user=bob $part=600; complete-job pay");
+    family.caller("complete r user=bob $part=300; complete-job pay; complete r user=bob $part=200");
+    assert_eq!(family.state(), "g");
+    family.caller("complete g user=cfo; complete-job pay");
+    assert_eq!((family.state(), value(&family, "paid")), ("completed e".into(), "1100".into()));
+}

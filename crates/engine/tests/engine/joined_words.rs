@@ -63,6 +63,50 @@ fn a_listed_word_counts_by_its_way_even_if_no_line_names_it() {
 }
 
 #[test]
+fn a_final_refusal_wins_over_an_appeal_and_an_approval_over_a_shortcut() {
+    let lines = "xor x -> no [= decision = \"cancel\"], c [= decision = \"reject\"], pay default
+        user c who=cfo -> pay";
+    assert_eq!(after("", lines, ["cancel", "reject"]), "rejected no");
+    let lines = "xor x -> pay [= decision = \"fast\"], c default\nuser c who=cfo -> pay";
+    assert_eq!(after("", lines, ["fast", "approve"]), "c");
+    assert_eq!(after("", lines, ["fast", "fast"]), "pay");
+    let lines = "xor x -> off [= decision = \"needless\"], c default\nuser c who=cfo -> pay\nend off outcome=off";
+    assert_eq!(after("", lines, ["needless", "approve"]), "completed off");
+}
+
+#[test]
+fn a_deadline_gives_way_only_to_a_stricter_word() {
+    let text = "start s -> a
+        user a who=p,q,r +mode=vote +passAt=2 +words=fraud,urgent deadline=PT1H/line/late -> x
+        xor x -> no [= decision = \"fraud\"], pay [= decision != \"late\"], off default
+        job pay -> e\nend e outcome=ok\nend no outcome=no rejected\nend off outcome=off";
+    for (word, wanted) in
+        [("fraud", "rejected no"), ("urgent", "completed off"), ("approve", "completed off")]
+    {
+        let mut family = Family::of(text, IDLE);
+        family.caller(&format!("start by=ines; complete a user=p decision={word}; wait 3600000"));
+        assert_eq!(family.state(), wanted, "{word}");
+    }
+}
+
+#[test]
+fn the_lines_of_a_caller_weigh_the_words_in_a_called_process() {
+    let caller =
+        "start s -> c\nCALL\nflow c -> x\nxor x -> no [= decision = \"fraud\"], pay default
+        job pay -> e\nend e outcome=ok\nend no outcome=no rejected";
+    let vote = "start s -> a\nuser a who=p,q +mode=all +words=fraud,noted -> e\nend e";
+    let fork = "start s -> f\nand f -> a, b\nuser a who=p +words=fraud -> j\nuser b who=q +words=noted -> j
+        and j -> e\nend e";
+    for (called, second) in [(vote, "a"), (fork, "b")] {
+        let mut family = Family::start(caller, called);
+        family.child(&format!(
+            "complete a user=p decision=fraud; complete {second} user=q decision=noted"
+        ));
+        assert_eq!(family.state(), "rejected no", "{called}");
+    }
+}
+
+#[test]
 fn a_verdict_variable_has_the_verdict_that_counts_for_all() {
     let (flag, lines) =
         ("<quorate:verdict variable=\"pass\"/>", "xor x -> pay [${pass}], mend [${!pass}]");

@@ -63,7 +63,7 @@ fn a_line_beside_those_for_both_results_is_taken_for_both() {
 
 fn with_rework(rules: &str) -> String {
     format!(
-        "start s -> z\nuser z assignee=zed -> a\nuser a {rules} +words=rework,gladly -> x
+        "start s -> z\nuser z assignee=zed -> a\nuser a {rules} +words=rework,later,* -> x
         xor x -> z [= decision = \"rework\"], pay [= decision = \"approve\"], no default\n{ENDS}"
     )
 }
@@ -71,7 +71,7 @@ fn with_rework(rules: &str) -> String {
 #[test]
 fn a_word_that_a_line_names_is_not_lost_among_approvals() {
     for rules in ["who=u1,u2 +mode=all", "who=u1,u2,u3 +mode=vote +passAt=2"] {
-        for (word, wanted) in [("rework", "= z"), ("gladly", "= pay")] {
+        for (word, wanted) in [("rework", "= z"), ("gladly", "= pay"), ("later", "Rejected no")] {
             let acts = format!(
                 "start; complete z user=zed; complete a user=u1 decision={word}; complete a user=u2"
             );
