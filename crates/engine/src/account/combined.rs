@@ -5,10 +5,13 @@
 
 use bpmn::ElementIndex;
 
-use super::{way, weight, words};
-use crate::approval::verdict;
+use super::recount::Retry;
+use super::{Entry, Point, waivers, way, weight, words};
+use crate::approval::{verdict, vote};
+use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::event::DebtKind;
 use crate::instance::{DECISION, Instance, Visit};
 use crate::key::LocalId;
 use crate::{APPROVE, REJECT, is_refusal};
@@ -81,6 +84,39 @@ pub(crate) fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
     let mut bound = Variables::from_iter(bound);
     bound.retain(|name, value| ctx.state().variable(branch, name) != Some(value));
     ctx.set_variables(branch, &bound);
+}
+
+/// The debt of a visit whose result or lines follow one word, if that leads past somebody whom another word asks for.
+/// Nobody knows which of the two is meant.
+pub(super) fn disputed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let (word, all) = match (visit.done.as_deref(), &visit.decision) {
+        (Some(done), _) => {
+            let (task, rules) = (done.vote.as_deref()?, rules_of(ctx, visit.element));
+            let is_late = done.automatic.is_some()
+                && !vote::words(rules, task, false).any(|it| it == word_at(visit));
+            let said = vote::words(rules, task, false).filter(|_| !is_late);
+            (word_at(visit), Vec::from_iter(said.map(|it| (visit.element, it))))
+        }
+        (None, Some(_)) if !ctx.model.readers_at(Point::Out(visit.element)).is_empty() => {
+            state.decision_after(spot.branch, spot.index).filter(|it| !words::is_yes(it))?;
+            let results = last_results(ctx, spot.branch, spot.index).into_iter();
+            let word = decision_after(ctx, spot.branch, spot.index)?;
+            (word, Vec::from_iter(results.map(|it| (it.element, word_at(it)))))
+        }
+        _ => return None,
+    };
+    let own = *all.iter().find(|it| it.1 == word && !is_refusal(word))?;
+    let is_apart = |it: &&(ElementIndex, &str)| {
+        it.1 != word
+            && !(words::is_yes(word) && words::is_yes(it.1))
+            && weight::passes_over(ctx, [own, **it])
+    };
+    let other = all.iter().find(is_apart)?;
+    let names = vec![word.to_owned(), other.1.to_owned()];
+    let retry = visit.done.is_none().then_some(Retry::Impossible);
+    (!state.is_of_earlier_version(visit) && !waivers::covers(ctx, DebtKind::Word, visit.gave))
+        .then(|| Entry { names, retry, ..Entry::new(DebtKind::Word, state, spot, visit.gave) })
 }
 
 /// The visits whose results make the decision of a branch.

@@ -135,7 +135,7 @@ struct Walk<'w, 'a> {
     values: Values,
     /// In a called instance: the step of the caller that has to be done again for anything here.
     call: Option<usize>,
-    /// The first step that has computed each variable.
+    /// The first step that has computed each variable. For a total, only steps since the last instalment count.
     makers: BTreeMap<Arc<str>, usize>,
     /// The variables that a step has set without reading any.
     constants: BTreeSet<Arc<str>>,

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::{
-    Entry, Point, called, calls, can_approve, copies, debts, dropped, elsewhere, interrupted,
-    locals, open_work, pays, recount, refusals, rests, tokens, waivers, way,
+    Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, elsewhere,
+    interrupted, locals, open_work, pays, recount, refusals, rests, tokens, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -33,6 +33,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     for &spot in &way {
         debts::at(ctx, spot, &mut found);
         found.extend(interrupted::owed(ctx, spot, &way));
+        found.extend(combined::disputed(ctx, spot));
         found.extend(called::kept_there(ctx, spot));
         found.extend(locals::approved_inside(ctx, spot));
     }

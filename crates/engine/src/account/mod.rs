@@ -127,6 +127,12 @@ impl Entry {
         let of = if people.is_empty() { people } else { format!(" of {people}") };
         match self.kind {
             DebtKind::Refusal => format!("the refusal{of} at {node} stands"),
+            DebtKind::Word if self.names.len() > 1 => {
+                format!(
+                    "people have said `{}`, and these lead different ways at {node}",
+                    self.names.join("` and `")
+                )
+            }
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
             DebtKind::Value if self.retry.is_some() => {
                 format!(

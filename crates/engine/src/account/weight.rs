@@ -16,7 +16,7 @@ use crate::{APPROVE, is_refusal};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Weight {
-    /// It leaves out somebody whom an approval would ask.
+    /// It only leaves out somebody whom an approval would ask.
     Spares,
     /// It goes the way of an approval, and no line names it.
     Plain,
@@ -36,8 +36,39 @@ pub(crate) fn of(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> Weight {
     if words::is_yes(word) {
         return Weight::Plain;
     }
-    let is_known = is_refusal(word) || words::are_listed(ctx.model, node).any(|it| it == word);
-    behind(ctx, node, word, is_known)
+    match behind(ctx, node, word, is_known(ctx, node, word)) {
+        weight if !is_refusal(word) => weight,
+        // A refusal that no line reads ends the request. No other is known to be stricter than another.
+        Weight::Plain | Weight::Ends => Weight::Ends,
+        _ => Weight::Leads,
+    }
+}
+
+fn is_known(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
+    is_refusal(word) || words::are_listed(ctx.model, node).any(|it| it == word)
+}
+
+/// True if a word of one node goes on past somebody whom the word of another would ask, here or in a caller.
+pub(super) fn passes_over(ctx: &Ctx<'_>, said: [(ElementIndex, &str); 2]) -> bool {
+    let [own, other] = said.map(|(node, word)| match of(ctx, node, word) {
+        Weight::Plain => (node, APPROVE),
+        _ => (node, word),
+    });
+    own.1 != other.1 && !holds_back(ctx, own.0, own.1) && spares(ctx, [own, other])
+}
+
+fn spares(ctx: &Ctx<'_>, said: [(ElementIndex, &str); 2]) -> bool {
+    let [own, other] = said.map(|(node, word)| Way::of(ctx, node, word));
+    let in_caller = |caller: &Ctx<'_>, call| spares(caller, said.map(|it| (call, it.1)));
+    other.asks_more(ctx, &own) || at_call(ctx, in_caller) == Some(true)
+}
+
+/// Reads the caller, with its call.
+fn at_call<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>, ElementIndex) -> T) -> Option<T> {
+    let parent = ctx.state().parent()?;
+    called::inside(ctx, parent.instance, |caller| {
+        Some(read(caller, caller.state().activity(parent.call)?.element))
+    })?
 }
 
 pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
@@ -49,20 +80,13 @@ pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool 
 fn behind(ctx: &Ctx<'_>, node: ElementIndex, word: &str, is_known: bool) -> Weight {
     let is_named = readers::words_behind(ctx.model, node).contains(word);
     let own = if is_known || is_named { by_ways(ctx, node, word, is_named) } else { Weight::Plain };
-    let in_caller = ctx.state().parent().and_then(|parent| {
-        called::inside(ctx, parent.instance, |caller| {
-            Some(behind(caller, caller.state().activity(parent.call)?.element, word, is_known))
-        })?
-    });
+    let in_caller = at_call(ctx, |caller, call| behind(caller, call, word, is_known));
     let all = [Some(own), by_name(ctx, node, word), in_caller].into_iter().flatten();
     all.filter(|it| *it != Weight::Plain).max().unwrap_or(Weight::Plain)
 }
 
 fn by_ways(ctx: &Ctx<'_>, node: ElementIndex, word: &str, is_named: bool) -> Weight {
     let [own, approved] = [word, APPROVE].map(|it| Way::of(ctx, node, it));
-    let asks_more = |one: &Way, other: &Way| {
-        one.elements.difference(&other.elements).any(|it| is_decision(ctx.element(*it)))
-    };
     let is_goal = |it: &ElementIndex| {
         let source = ctx.element(*it);
         has_effect(source) || matches!(&source.kind, ElementKind::EndEvent(end) if !end.rejected)
@@ -74,8 +98,10 @@ fn by_ways(ctx: &Ctx<'_>, node: ElementIndex, word: &str, is_named: bool) -> Wei
         None if misses_goal && !own.elements.iter().any(|it| calls::leads_to_payment(ctx, *it)) => {
             Weight::Stops
         }
-        None if asks_more(&own, &approved) => Weight::Asks,
-        None if asks_more(&approved, &own) => Weight::Spares,
+        None if own.asks_more(ctx, &approved) => Weight::Asks,
+        None if approved.asks_more(ctx, &own) && own.elements.is_subset(&approved.elements) => {
+            Weight::Spares
+        }
         None if is_named || own.elements != approved.elements => Weight::Leads,
         None => Weight::Plain,
     }
@@ -111,6 +137,10 @@ struct Way {
 }
 
 impl Way {
+    fn asks_more(&self, ctx: &Ctx<'_>, other: &Self) -> bool {
+        self.elements.difference(&other.elements).any(|it| is_decision(ctx.element(*it)))
+    }
+
     fn of(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> Self {
         let (definition, mut way, mut seen) =
             (ctx.model.definition(), Self::default(), BTreeSet::new());
@@ -120,7 +150,7 @@ impl Way {
                 continue;
             }
             let element = at.element();
-            way.elements.insert(element);
+            way.elements.extend((element != node).then_some(element));
             let reads = ctx.model.readers_at(at).iter().any(|it| it.role == Role::Line);
             let flows = match reads {
                 true => shared_lines::of_word(ctx, element, (node, word), is_last),

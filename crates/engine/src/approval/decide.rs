@@ -290,7 +290,10 @@ fn heavier_word(ctx: &Ctx<'_>, id: LocalId, result: &str, has_silent: bool) -> O
     let (heaviest, word) = weighed.min_by_key(|it| (Reverse(it.0), it.1 != result))?;
     let word = if heaviest == Weight::Plain && !is_refusal(word) { APPROVE } else { word };
     // A part of the votes does not lead further than the word of a deadline.
-    let may_win = !has_silent || words::is_yes(result) || heaviest >= Weight::Asks;
+    let may_win = !has_silent
+        || words::is_yes(result)
+        || heaviest == Weight::Asks
+        || heaviest >= Weight::GoesBack;
     (may_win && heaviest != weight::of(ctx, node, result)).then(|| word.to_owned())
 }
 

@@ -382,6 +382,27 @@ fn a_member_that_was_computed_from_others_follows_their_change() {
 }
 
 #[test]
+fn a_correction_of_an_instalment_keeps_the_total_that_was_paid() {
+    let text = format!(
+        "start s -> k\n{}\nuser r who=bob -> t\n{}\nuser m who=max +guarded=part -> x
+        xor x -> g [= total > 1000], pay default\n{CFO} -> pay\njob pay pays=true -> y
+        xor y -> r [= total < 1500], e default\nend e",
+        script("k", "total", "0", "r"),
+        script("t", "total", "total + part", "m")
+    );
+    for (acts, wanted) in [
+        ("complete m user=max", "pay"),
+        ("complete m user=max $part=900; complete m user=max", "g"),
+        ("return m user=max to=r; complete r user=bob $part=900; complete m user=max", "g"),
+    ] {
+        let mut family = Family::of(&text, IDLE);
+        family.caller("start by=ines; complete r user=bob $part=600; complete m user=max");
+        family.caller(&format!("complete-job pay; complete r user=bob $part=300; {acts}"));
+        assert_eq!(family.state(), wanted, "{acts}");
+    }
+}
+
+#[test]
 fn the_next_instalment_is_no_change_of_the_last() {
     let text = format!(
         "start s -> r\nuser r who=bob -> t\n{}\nxor x -> g [= paid > 1000], pay default

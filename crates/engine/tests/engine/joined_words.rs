@@ -23,7 +23,8 @@ fn after(extensions: &str, lines: &str, words: [&str; 2]) -> String {
         for (node, word) in order.map(|at| (["a", "b"][at], words[at])) {
             family.caller(&format!("complete {node} user={node} decision={word}"));
         }
-        family.state()
+        // Either task may give its name to the rejection.
+        family.state().replace("rejected b", "rejected a")
     });
     assert_eq!(first, second, "{lines}");
     first
@@ -70,8 +71,38 @@ fn a_final_refusal_wins_over_an_appeal_and_an_approval_over_a_shortcut() {
     let lines = "xor x -> pay [= decision = \"fast\"], c default\nuser c who=cfo -> pay";
     assert_eq!(after("", lines, ["fast", "approve"]), "c");
     assert_eq!(after("", lines, ["fast", "fast"]), "pay");
-    let lines = "xor x -> off [= decision = \"needless\"], c default\nuser c who=cfo -> pay\nend off outcome=off";
-    assert_eq!(after("", lines, ["needless", "approve"]), "completed off");
+    let lines = "xor x -> c [= decision = \"disagree\"], pay default\nuser c who=cfo -> pay";
+    assert!(after("", lines, ["reject", "disagree"]).starts_with("rejected"));
+}
+
+#[test]
+fn words_that_pass_over_each_others_people_stop_the_request() {
+    let people = "user c who=cfo -> pay\nuser l who=law -> pay\nend off outcome=off";
+    let lines = "xor x -> off [= decision = \"fast\"], l [= decision = \"legal\"], c default";
+    let vote = "start s -> a\nuser a who=p,q +mode=all +words=fast,legal -> x";
+    let fork = "start s -> f\nand f -> a, b\nuser a who=p -> j\nuser b who=q -> j\nand j -> x";
+    for (start, second) in [(vote, "a"), (fork, "b")] {
+        for (words, stops) in
+            [(["fast", "approve"], true), (["legal", "approve"], true), (["fast", "fast"], false)]
+        {
+            let text = format!("{start}\n{lines}\n{people}\njob pay -> e\nend e outcome=ok");
+            let mut family = Family::of(&text, IDLE);
+            family.members[0].may_stop = true;
+            family.caller(&format!("start by=ines; complete a user=p decision={}", words[0]));
+            family.caller(&format!("complete {second} user=q decision={}", words[1]));
+            if family.state() == "l" {
+                family.caller("complete l user=law");
+            }
+            assert_eq!(family.state().contains("lead different ways"), stops, "{}", family.state());
+            if stops {
+                family.caller(&format!(
+                    "mend #{} skip user=root groups=admin reason=so",
+                    family.incident()
+                ));
+                assert!(["pay", "completed off"].contains(&&*family.state()), "{}", family.state());
+            }
+        }
+    }
 }
 
 #[test]

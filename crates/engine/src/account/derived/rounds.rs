@@ -1,55 +1,56 @@
 //! A drawn loop can pay in instalments, and add each to a total. What is entered for the next round does not correct
 //! a round whose work has gone out.
 
-use super::entered_at;
-use crate::account::{elsewhere, still_to_come, tokens};
+use bpmn::ElementIndex;
+
+use crate::account::{Point, can_reach, elsewhere, has_effect, still_to_come, tokens};
 use crate::back::Spot;
 use crate::ctx::Ctx;
+use crate::instance::Visit;
 
-/// True if a variable that feeds a total has first changed, since a revision, in a later round than that of a visit,
-/// and the element of that visit gets the new value too.
+/// True for work that goes out in each round of a drawn loop.
+pub(super) fn closes_one(ctx: &Ctx<'_>, work: ElementIndex) -> bool {
+    has_effect(ctx.element(work))
+        && can_reach(ctx.model.definition(), [Point::Out(work)], None).contains(&Point::In(work))
+}
+
+/// True if a variable has changed since a revision only for a later round than that of a visit. The file has added
+/// to it there, or it feeds a total and the element of the visit gets the new value too.
 pub(super) fn is_for_later_round(ctx: &Ctx<'_>, spot: Spot, name: &str, since: u64) -> bool {
     let (state, element) = (ctx.state(), spot.visit(ctx.state()).element);
     let Some(began) = next_round(ctx, spot) else { return false };
+    if ctx.model.builds_on(name) {
+        return state.writer_of(name).is_none() && began <= state.changed_at(name);
+    }
     let mut changes = state.account().changes_at(since + 1);
-    let Some((at, _)) = changes.find(|it| it.1.before.iter().any(|it| &*it.0 == name)) else {
-        return false;
-    };
-    let comes_again = || {
+    let first = changes.find(|it| it.1.before.iter().any(|it| &*it.0 == name));
+    let comes_again = |at: u64| {
         let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
         state.visits_that_stand().iter().any(|it| it.1.element == element && it.1.gave > at)
             || still_to_come(ctx.model.definition(), &places).contains(&element)
     };
-    began <= at
-        && ctx.model.made_of(name).iter().any(|it| it != name && ctx.model.builds_on(it))
-        && comes_again()
+    first.is_some_and(|(at, _)| began <= at && comes_again(at))
+        && ctx.model.made_of(name).iter().any(|it| ctx.model.builds_on(it))
 }
 
 /// The revision at which a line has led back to before a visit, after work had gone out in its round.
 fn next_round(ctx: &Ctx<'_>, mut spot: Spot) -> Option<u64> {
     let state = ctx.state();
+    let has_work = |round: &[Visit]| {
+        let inner = state.visits_in(round.iter().filter_map(|it| it.region).collect());
+        inner.into_iter().map(|it| it.1).chain(round).any(|it| elsewhere::may_wait(ctx, it.element))
+    };
     loop {
         let (branch, own) = (state.branch(spot.branch), spot.index);
-        let again = (own + 1..branch.path.len()).find(|&index| {
-            let began =
-                branch.path[..=own].iter().rposition(|it| it.element == branch.path[index].element);
-            began.is_some_and(|began| {
-                state
-                    .visits_in(Vec::from_iter(
-                        branch.path[began..index].iter().filter_map(|it| it.region),
-                    ))
-                    .into_iter()
-                    .map(|it| it.1)
-                    .chain(&branch.path[began..index])
-                    .any(|it| elsewhere::may_wait(ctx, it.element))
-            })
+        let last = (own..branch.path.len().saturating_sub(1)).find(|&last| {
+            let again = branch.path[last + 1].element;
+            let first = branch.path[..=own].iter().rposition(|it| it.element == again);
+            first.is_some_and(|first| has_work(&branch.path[first..=last]))
         });
-        if let Some(index) = again {
-            return Some(entered_at(state, Spot { index, ..spot }));
+        if let Some(last) = last.map(|it| &branch.path[it]) {
+            return Some(last.gave.max(last.left));
         }
-        spot = Spot {
-            branch: state.region(branch.region).parent?,
-            index: state.passed_before(branch.region),
-        };
+        let parent = state.region(branch.region).parent?;
+        spot = Spot { branch: parent, index: state.passed_before(branch.region) };
     }
 }
