@@ -13,8 +13,8 @@ use super::refusals::Read;
 use super::shared_lines::has_fallen_through;
 use super::trail::{Trail, is_told_apart};
 use super::{
-    Entry, Point, calls, can_reach, choices, copies, handed_in, refusals, refused_ends, rests, way,
-    words,
+    Entry, Point, calls, can_reach, choices, combined, copies, handed_in, refusals, refused_ends,
+    rests, way, words,
 };
 use crate::back::Spot;
 use crate::command::{Command, Variables};
@@ -22,7 +22,7 @@ use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::event::{DebtKind, Outcome, OutcomeClass};
 use crate::flow::route;
-use crate::instance::{ActivityState, Instance, Measure, OUTCOME_VARIABLES, Visit};
+use crate::instance::{ActivityState, DECISION, Instance, Measure, OUTCOME_VARIABLES, Visit};
 use crate::key::Key;
 use crate::model::readers::{Reader, at_place};
 use crate::model::{self, Role};
@@ -389,6 +389,19 @@ fn changed_under_guard(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
                 && choices::is_guarded(ctx, &it.name))
     });
     changed.into_iter().map(|it| it.name).collect()
+}
+
+/// The word with which the instance of a call has ended, if the call hands all variables back.
+pub(super) fn word_handed_back(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
+    let source = ctx.element(visit.element);
+    let ElementKind::CallActivity(call) = &source.kind else { return None };
+    let child = visit.called.last().filter(|_| takes_all(source, call))?;
+    let word = inside(ctx, *child, |there| {
+        there.state().decision_of(Instance::ROOT_BRANCH).map(|it| {
+            combined::variables(there).get(DECISION).map_or_else(|| it.to_owned(), Value::to_text)
+        })
+    });
+    word.flatten()
 }
 
 fn takes_all(source: &Element, call: &CallActivity) -> bool {

@@ -4,13 +4,15 @@
 //! variable stands for a decision.
 
 use bpmn::ElementIndex;
+use expr::Value;
 
 use super::recount::Retry;
-use super::{Entry, Point, waivers, way, weight, words};
+use super::{Entry, Point, called, waivers, way, weight, words};
 use crate::approval::{verdict, vote};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::evaluate;
 use crate::event::DebtKind;
 use crate::instance::{DECISION, Instance, Visit};
 use crate::key::LocalId;
@@ -66,8 +68,40 @@ fn or_heavier<'s>(
     all.into_iter().max_by_key(|it| (weight_at(ctx, it), word_at(it) == word)).map_or(word, word_at)
 }
 
-/// Branches have joined. If their last tasks are bound to one variable, it gets the verdict that counts for all.
-pub(crate) fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
+/// Branches have joined. The variables that stand for their decisions get the one that counts for all.
+pub(crate) fn join(ctx: &mut Ctx<'_>, branch: LocalId) {
+    join_verdicts(ctx, branch);
+    if let Some(word) = with_calls(ctx, branch) {
+        ctx.set_variables(branch, &Variables::from([(DECISION.into(), word)]));
+    }
+}
+
+/// A call hands its word back as the variable `decision`, so the last branch would win. None if the right one has.
+fn with_calls(ctx: &Ctx<'_>, branch: LocalId) -> Option<Value> {
+    let state = ctx.state();
+    let fork = state.branch(branch).path.last()?.region.filter(|_| ctx.model.has_calls())?;
+    let of_call = |own: &LocalId| {
+        let mut visits = state.branch(*own).path.iter();
+        let call = visits.rfind(|it| it.done.is_some() || !it.called.is_empty())?;
+        let word = called::word_handed_back(ctx, call)?;
+        Some((weight::of_call(ctx, call.element, &word), word))
+    };
+    let mut all = Vec::from_iter(state.region(fork).branches.iter().filter_map(of_call));
+    all.first()?;
+    let own = last_results(ctx, branch, usize::MAX)
+        .into_iter()
+        .filter(|it| it.gave > state.branch(branch).path.last().map_or(0, |fork| fork.gave));
+    all.extend(own.map(|it| (weight_at(ctx, it), word_at(it).to_owned())));
+    if all.iter().any(|it| is_refusal(&it.1)) || all.iter().all(|it| words::is_yes(&it.1)) {
+        return None;
+    }
+    let now = evaluate::read(ctx, branch, DECISION);
+    let word = |it: &(weight::Weight, String)| Value::from(it.1.as_str());
+    let heaviest = all.iter().max_by_key(|it| (it.0, Some(word(it)) == now)).map(word);
+    heaviest.filter(|it| Some(it) != now.as_ref())
+}
+
+fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
     if !ctx.model.definition().elements.iter().any(|it| verdict::variable(it, APPROVE).is_some()) {
         return;
     }

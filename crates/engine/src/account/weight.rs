@@ -54,7 +54,10 @@ pub(super) fn passes_over(ctx: &Ctx<'_>, said: [(ElementIndex, &str); 2]) -> boo
         Weight::Plain => (node, APPROVE),
         _ => (node, word),
     });
-    own.1 != other.1 && !holds_back(ctx, own.0, own.1) && spares(ctx, [own, other])
+    let weight = of(ctx, own.0, own.1);
+    // The file lets the people of a word stand in for those of an approval.
+    let escalates = weight == Weight::Asks && other.1 == APPROVE;
+    own.1 != other.1 && weight < Weight::GoesBack && !escalates && spares(ctx, [own, other])
 }
 
 fn spares(ctx: &Ctx<'_>, said: [(ElementIndex, &str); 2]) -> bool {
@@ -73,6 +76,11 @@ fn at_call<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>, ElementIndex) -> T) -> 
 
 pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
     of(ctx, node, word) >= Weight::GoesBack
+}
+
+/// The weight of a word that a call has handed back.
+pub(super) fn of_call(ctx: &Ctx<'_>, call: ElementIndex, word: &str) -> Weight {
+    if words::is_yes(word) { Weight::Plain } else { behind(ctx, call, word, true) }
 }
 
 /// The weight for the lines behind a task or a call, and for those of the callers. A free word counts only if a

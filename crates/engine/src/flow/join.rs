@@ -264,7 +264,7 @@ pub(crate) fn fire(ctx: &mut Ctx<'_>, element: ElementIndex, region: LocalId, ch
     if leaves_others {
         ctx.emit(GatewayPassed { element, region });
     }
-    combined::join_verdicts(ctx, survivor);
+    combined::join(ctx, survivor);
     pass(ctx, survivor, element);
 }
 

@@ -77,21 +77,26 @@ fn a_final_refusal_wins_over_an_appeal_and_an_approval_over_a_shortcut() {
 
 #[test]
 fn words_that_pass_over_each_others_people_stop_the_request() {
-    let people = "user c who=cfo -> pay\nuser l who=law -> pay\nend off outcome=off";
-    let lines = "xor x -> off [= decision = \"fast\"], l [= decision = \"legal\"], c default";
-    let vote = "start s -> a\nuser a who=p,q +mode=all +words=fast,legal -> x";
+    let people =
+        "user c who=cfo -> pay\nuser l who=law -> pay\nuser u who=law -> pay\nend off outcome=off";
+    let lines = "xor x -> off [= decision = \"fast\"], l [= decision = \"legal\"], \
+        u [= decision = \"audit\"], c default";
+    let vote = "start s -> a\nuser a who=p,q +mode=all +words=fast,legal,audit -> x";
     let fork = "start s -> f\nand f -> a, b\nuser a who=p -> j\nuser b who=q -> j\nand j -> x";
     for (start, second) in [(vote, "a"), (fork, "b")] {
-        for (words, stops) in
-            [(["fast", "approve"], true), (["legal", "approve"], true), (["fast", "fast"], false)]
-        {
+        for (words, stops) in [
+            (["fast", "approve"], true),
+            (["legal", "approve"], false),
+            (["legal", "audit"], true),
+            (["fast", "fast"], false),
+        ] {
             let text = format!("{start}\n{lines}\n{people}\njob pay -> e\nend e outcome=ok");
             let mut family = Family::of(&text, IDLE);
             family.members[0].may_stop = true;
             family.caller(&format!("start by=ines; complete a user=p decision={}", words[0]));
             family.caller(&format!("complete {second} user=q decision={}", words[1]));
-            if family.state() == "l" {
-                family.caller("complete l user=law");
+            if let node @ ("l" | "u") = &*family.state() {
+                family.caller(&format!("complete {node} user=law"));
             }
             assert_eq!(family.state().contains("lead different ways"), stops, "{}", family.state());
             if stops {
@@ -117,6 +122,24 @@ fn a_deadline_gives_way_only_to_a_stricter_word() {
         let mut family = Family::of(text, IDLE);
         family.caller(&format!("start by=ines; complete a user=p decision={word}; wait 3600000"));
         assert_eq!(family.state(), wanted, "{word}");
+    }
+}
+
+#[test]
+fn the_word_of_a_call_is_weighed_with_those_of_other_branches() {
+    let caller = "start s -> f\nand f -> c, b\nCALL\nflow c -> j\nuser b who=bob -> j\nand j -> x
+        xor x -> up [= decision = \"escalate\"], pay default\nuser up who=cfo -> pay\njob pay -> e\nend e";
+    let called = "start s -> z\nuser z who=zed +words=escalate -> e\nend e";
+    for (bob, zed) in [("escalate", "approve"), ("approve", "escalate")] {
+        let acts =
+            [(0, format!("b user=bob decision={bob}")), (1, format!("z user=zed decision={zed}"))];
+        for order in [[0, 1], [1, 0]] {
+            let mut family = Family::start(caller, called);
+            for (at, act) in order.map(|it| &acts[it]) {
+                family.run(*at, &format!("complete {act}"));
+            }
+            assert_eq!(family.state(), "up", "{bob} {zed} {order:?}");
+        }
     }
 }
 
