@@ -179,7 +179,7 @@ impl History {
         let holds_back = |word| {
             account::reading(&self.model, &self.state, |it| weight::holds_back(it, node, word))
         };
-        if word.is_some_and(|it| holds_back(it)) { "held_back" } else { plain }
+        if word.is_some_and(holds_back) { "held_back" } else { plain }
     }
 
     /// True for a decision in a task that the file gives to the initiator.
