@@ -106,17 +106,19 @@ fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
         return;
     }
     let mut results = last_results(ctx, branch, usize::MAX);
-    if results.iter().all(|it| words::is_yes(word_at(it))) {
-        return;
-    }
     results.sort_by_cached_key(|it| {
         let word = word_at(it);
         (is_refusal(word), weight_at(ctx, it), word == REJECT, !words::is_yes(word))
     });
-    let bound =
-        results.iter().filter_map(|it| verdict::after(ctx.element(it.element), word_at(it)));
-    let mut bound = Variables::from_iter(bound);
-    bound.retain(|name, value| ctx.state().variable(branch, name) != Some(value));
+    let after = |it: &&Visit| verdict::after(ctx.element(it.element), word_at(it));
+    let mut bound = Variables::from_iter(results.iter().filter_map(after));
+    bound.retain(|name, value| {
+        let own =
+            Vec::from_iter(results.iter().filter(|it| after(it).is_some_and(|it| it.0 == *name)));
+        own.len() > 1
+            && own.iter().any(|it| !words::is_yes(word_at(it)))
+            && ctx.state().variable(branch, name) != Some(value)
+    });
     ctx.set_variables(branch, &bound);
 }
 

@@ -15,7 +15,7 @@ pub(super) mod overwritten;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementKind, Expression, FlowIndex, Repeat, Text};
+use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, Repeat, Text};
 use expr::Value;
 
 use self::stale::{Made, Stale, Values};
@@ -137,6 +137,8 @@ struct Walk<'w, 'a> {
     call: Option<usize>,
     /// The first step that has computed each variable. For a total, only steps since the last instalment count.
     makers: BTreeMap<Arc<str>, usize>,
+    /// The work that goes out in each round of a drawn loop.
+    instalments: Vec<ElementIndex>,
     /// The variables that a step has set without reading any.
     constants: BTreeSet<Arc<str>>,
     /// The cause of the first choice that may come out differently.
@@ -179,6 +181,7 @@ impl<'w, 'a> Walk<'w, 'a> {
             values,
             call,
             makers,
+            instalments: rounds::instalments(ctx),
             constants,
             turned,
             lost,
@@ -274,7 +277,8 @@ impl<'w, 'a> Walk<'w, 'a> {
                 && !computed::was_own(self.ctx, branch, &it.name)
                 && !is_computed_on(self.ctx, &it.name, step.visit, since)
                 && !has_computed(self.ctx, step.visit, &it.name)
-                && !rounds::is_for_later_round(self.ctx, step.spot, &it.name, since)
+                && (self.instalments.is_empty()
+                    || !rounds::is_for_later_round(self.ctx, step.spot, &it.name, since))
             {
                 let value = state.variable(branch, &it.name).cloned().unwrap_or(Value::Null);
                 seen.make_way(&it.name, since);

@@ -3,15 +3,16 @@
 
 use bpmn::ElementIndex;
 
-use crate::account::{Point, can_reach, elsewhere, has_effect, still_to_come, tokens};
+use crate::account::{Point, can_reach, choices, elsewhere, has_effect, still_to_come, tokens};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::instance::Visit;
 
-/// True for work that goes out in each round of a drawn loop.
-pub(super) fn closes_one(ctx: &Ctx<'_>, work: ElementIndex) -> bool {
-    has_effect(ctx.element(work))
-        && can_reach(ctx.model.definition(), [Point::Out(work)], None).contains(&Point::In(work))
+/// The work that goes out in each round of a drawn loop.
+pub(super) fn instalments(ctx: &Ctx<'_>) -> Vec<ElementIndex> {
+    let is_in_loop =
+        |it| can_reach(ctx.model.definition(), [Point::Out(it)], None).contains(&Point::In(it));
+    choices::all(ctx).filter(|it| has_effect(ctx.element(*it)) && is_in_loop(*it)).collect()
 }
 
 /// True if a variable has changed since a revision only for a later round than that of a visit. The file has added
