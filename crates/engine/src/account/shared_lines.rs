@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex};
-use expr::{Decimal, Value};
+use expr::{Decimal, Outline, Value};
 
 use super::own_lines::{behind, is_part_of, leads_on};
 use super::trail::{asks_more, is_result};
@@ -49,6 +49,12 @@ pub(super) fn has_fallen_through(
     {
         return false;
     }
+    // No constant says where `amount + fee > 1000` turns. Only a line for results alone can rule it out.
+    let is_of_results = |it: &&Expression| ctx.model.read_by(it).all(|it| is_result(ctx, it));
+    let is_unclear = |it: &&Expression| !is_plain(&ctx.model.program(it).outline());
+    if asking.is_empty() && !reading.iter().any(is_of_results) && reading.iter().any(is_unclear) {
+        return true;
+    }
     let sources = Sources::of_lines(ctx, visit.element);
     let Some(tries) = sources.tries(ctx, spot.branch, &choice.inputs) else {
         return asking.is_empty();
@@ -66,6 +72,15 @@ pub(super) fn has_fallen_through(
         chosen.iter().any(is_shared)
             && (!asking.is_empty() || chosen.iter().flatten().any(was_lost))
     })
+}
+
+/// True if a condition only compares variables with constants.
+fn is_plain(outline: &Outline) -> bool {
+    match outline {
+        Outline::All(parts) | Outline::Any(parts) => parts.iter().all(is_plain),
+        Outline::Not(part) => is_plain(part),
+        other => !matches!(other, Outline::Other(_)),
+    }
 }
 
 /// The lines that an element would take with these inputs, if everybody had approved.

@@ -29,6 +29,7 @@ fn a_reject_does_not_take_the_way_of_small_amounts() {
         ("1", "xor x -> c [= amount > limit and decisions.a != \"reject\"], pay default".into()),
         ("1", "xor x -> c [= order.total > 1000 and decision != \"reject\"], pay default".into()),
         ("1", "xor x -> c [${kind == 'it' && decision != 'reject'}], pay default".into()),
+        ("1", "xor x -> c [= amount + 5000 > 1000 and decision = \"approve\"], pay default".into()),
         (NEEDS_CFO, "xor x -> c [= flag], pay default".into()),
         (
             &NEEDS_CFO.replace("amount", "order.total"),
