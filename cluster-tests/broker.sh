@@ -35,7 +35,8 @@ run_rabbitmq() {
     export RABBITMQ_MNESIA_BASE=$folder RABBITMQ_LOG_BASE=$folder RABBITMQ_CONFIG_FILE=$folder/none RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins
     export RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}'
     epmd &
-    "$rabbitmq"
+    # On a busy machine, a step of its start may time out.
+    for _ in 1 2 3; do "$rabbitmq" && break; done
 }
 
 run_kafka() {

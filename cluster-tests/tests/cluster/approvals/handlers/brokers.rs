@@ -126,7 +126,7 @@ async fn rabbitmq_has_every_event_that_it_confirmed() {
         })
         .await
     };
-    let connection = connect().await;
+    drop(connect().await);
     let _own = own_cluster(Settings::quick(1).endpoint("endpoints.erp", &url).with(
         "endpoints.erp",
         "routing_key",
@@ -135,6 +135,7 @@ async fn rabbitmq_has_every_event_that_it_confirmed() {
     let case = start();
     paused(&case, "no queue takes").await;
     let durable = QueueDeclareOptions { durable: true, ..Default::default() };
+    let connection = connect().await;
     connection
         .create_channel()
         .await
@@ -153,19 +154,18 @@ async fn rabbitmq_has_every_event_that_it_confirmed() {
     are_the_events_of(&case, events);
 
     drop(_own);
+    // A late repeat of an event would start an instance too.
+    channel.queue_purge("events".into(), Default::default()).await.unwrap();
     let send = async |body: String| {
+        // A connection of this thread would miss its heartbeats while the test waits for a node.
+        let connection = connect().await;
+        let channel = connection.create_channel().await.unwrap();
+        channel.confirm_select(Default::default()).await.unwrap();
         let id = lapin::BasicProperties::default().with_message_id(body.as_str().into());
         for _ in 0..2 {
-            channel
-                .basic_publish(
-                    "".into(),
-                    "events".into(),
-                    Default::default(),
-                    body.as_bytes(),
-                    id.clone(),
-                )
-                .await
-                .unwrap();
+            let (key, options) = ("events".into(), Default::default());
+            let sent = channel.basic_publish("".into(), key, options, body.as_bytes(), id.clone());
+            assert!(sent.await.unwrap().await.unwrap().is_ack());
         }
     };
     events_come_in_once(&url, "queue", send).await;
