@@ -211,6 +211,13 @@ fn check_closing(done: &Done, operator: &Operator) -> Result<(), Rejection> {
     Err(Rejection::RetractNotPossible { reason: reason.to_owned() })
 }
 
+/// True if a move has led the flow behind a visit to a node that its plan would jump over.
+fn was_moved_since(state: &Instance, spot: Spot) -> bool {
+    let decided = spot.visit(state).done.as_ref().map_or(0, |it| it.revision);
+    state.detour().is_some_and(|it| it.at > decided)
+        || (state.account().cut_at() > decided && straight_back::passed_over(state, spot) == 0)
+}
+
 fn carry_out(
     ctx: &mut Ctx<'_>,
     operator: &Operator,
@@ -231,7 +238,9 @@ fn carry_out(
             && crate::model::results(ctx.element(behind.element)).next().is_some()
     };
     let plan = visit.straight_back.clone().filter(|_| {
-        straight_back::passed_over(ctx.state(), spot) > 0 || !undone.iter().any(has_computed)
+        !was_moved_since(ctx.state(), spot)
+            && (straight_back::passed_over(ctx.state(), spot) > 0
+                || !undone.iter().any(has_computed))
     });
     let path = leave::undone(ctx.model, ctx.state(), &undone, Some(spot));
     let visits = undone.iter().map(|it| it.visit(ctx.state()));

@@ -95,3 +95,20 @@ fn a_field_that_a_task_names_was_seen_while_it_was_empty() {
     assert_eq!(back_over(nodes, first, "complete a user=ines $iban=7").state(), "b");
     assert_eq!(back_over(nodes, first, "complete a user=ines $note=7").state(), "f");
 }
+
+#[test]
+fn after_a_retract_the_flow_does_not_jump_past_the_node_of_a_move() {
+    let text = "start s -> a\nuser a who=ann +guarded=amount -> b\nuser b who=bob -> c
+        user c who=cy -> pay\njob pay -> e\nend e";
+    let admin = "user=root groups=admin reason=so";
+    for changes in [
+        format!("correct c $amount=900 {admin}"),
+        "complete b user=bob; return c user=cy to=a resubmit=straight_back reason=r".to_owned(),
+    ] {
+        let mut family = Family::of(text, IDLE);
+        family.caller(&format!("start by=ines $amount=100; complete a user=ann; {changes}"));
+        family.caller(&format!("complete a user=ann; reroute to=b {admin}"));
+        family.caller("retract a user=ann; complete a user=ann");
+        assert_eq!(family.state(), "b", "{changes}");
+    }
+}
