@@ -35,6 +35,22 @@ impl Program {
         self.outline_of(self.root)
     }
 
+    /// The outlines of all that its value depends on: each condition of a chain of `if`, and each result that is no
+    /// literal.
+    pub fn outlines_of_choice(&self) -> Vec<Outline> {
+        let (mut todo, mut found) = (vec![self.root], Vec::new());
+        while let Some(id) = todo.pop() {
+            match self.node(id) {
+                Node::If { condition, then, otherwise } => {
+                    todo.extend([condition, then, otherwise])
+                }
+                Node::Literal(_) => {}
+                _ => found.push(self.outline_of(id)),
+            }
+        }
+        found
+    }
+
     fn outline_of(&self, id: NodeId) -> Outline {
         self.understood(id).unwrap_or_else(|| Outline::Other(format!("{id} of {}", self.source)))
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::ast::{Node, NodeId};
+use crate::builtins::Work;
 use crate::error::{ParseError, ParseErrorKind, Parsed};
 use crate::known_names::{KnownNames, Spelled};
 use crate::limits::Limits;
@@ -168,6 +169,17 @@ impl Program {
             }
         }
         found
+    }
+
+    /// True if it may give another value for the same variables, because it reads the clock or draws a number.
+    pub fn varies(&self) -> bool {
+        self.nodes.iter().any(|node| match node {
+            Node::Call { builtin, .. } | Node::FunctionName { builtin, .. } => {
+                matches!(builtin.work, Work::Now | Work::Today | Work::Draw(_))
+            }
+            Node::Method { method, .. } => matches!(method, Method::Now),
+            _ => false,
+        })
     }
 
     /// The texts among its [constants](Self::constants).

@@ -50,9 +50,10 @@ pub(super) fn has_fallen_through(
         return false;
     }
     // No constant says where `amount + fee > 1000` turns. Only a line for results alone can rule it out.
-    let is_of_results = |it: &&Expression| ctx.model.read_by(it).all(|it| is_result(ctx, it));
-    let is_unclear = |it: &&Expression| !is_plain(&ctx.model.program(it).outline());
-    if asking.is_empty() && !reading.iter().any(is_of_results) && reading.iter().any(is_unclear) {
+    if asking.is_empty()
+        && !reading.iter().any(|it| is_of_results(ctx, it))
+        && reading.iter().any(|it| is_unclear(ctx, it))
+    {
         return true;
     }
     let sources = Sources::of_lines(ctx, visit.element);
@@ -72,6 +73,19 @@ pub(super) fn has_fallen_through(
         chosen.iter().any(is_shared)
             && (!asking.is_empty() || chosen.iter().flatten().any(was_lost))
     })
+}
+
+/// True if nothing but decisions and the ends of calls can change the value of an expression.
+fn is_of_results(ctx: &Ctx<'_>, expression: &Expression) -> bool {
+    let sources = Sources::of(ctx, [expression]);
+    sources.plain.is_empty() && !sources.varies
+}
+
+/// True if a condition, or a flag that it reads, may turn at a value that none of its constants gives.
+fn is_unclear(ctx: &Ctx<'_>, condition: &Expression) -> bool {
+    let flags = Sources::of(ctx, [condition]).steps.into_iter().map(|it| it.1);
+    let all = flags.filter(|it| !is_of_results(ctx, it)).chain([condition]);
+    !all.flat_map(|it| ctx.model.program(it).outlines_of_choice()).all(|it| is_plain(&it))
 }
 
 /// True if a condition only compares variables with constants.
@@ -139,7 +153,7 @@ fn payments_at_once(ctx: &Ctx<'_>, flows: &[FlowIndex]) -> BTreeSet<ElementIndex
 /// True for a variable that the engine can compute again, and that is made of results and of other values.
 fn is_mixed(ctx: &Ctx<'_>, name: &str) -> bool {
     let sources = Sources::of(ctx, formula(ctx, name));
-    !sources.plain.is_empty() && sources.unknown.is_empty()
+    (sources.varies || !sources.plain.is_empty()) && sources.unknown.is_empty()
 }
 
 /// The expression that has made a variable of a result. None if a decision table has.
@@ -159,6 +173,8 @@ struct Sources<'m> {
     /// The variables that have nothing to do with results.
     plain: BTreeSet<&'m Arc<str>>,
     constants: Vec<&'m Value>,
+    /// True if one of them reads the clock.
+    varies: bool,
 }
 
 impl<'m> Sources<'m> {
@@ -175,6 +191,7 @@ impl<'m> Sources<'m> {
 
     fn add(&mut self, ctx: &Ctx<'m>, source: &'m Expression, met: &mut BTreeSet<&'m Arc<str>>) {
         self.constants.extend(ctx.model.program(source).constants());
+        self.varies |= ctx.model.program(source).varies();
         for name in ctx.model.read_by(source) {
             if !is_result(ctx, name) {
                 self.plain.insert(name);

@@ -6,6 +6,7 @@ use crate::one_account::Family;
 const BEHIND: &str = "user c who=cfo -> pay\njob pay -> e\nend e outcome=ok
     job tell -> told\nend told outcome=told";
 const NEEDS_CFO: &str = "amount > 1000 and decision != \"reject\"";
+const BY_DATE: &str = "today() > date(1960, 1, 1) and decision = \"approve\"";
 
 /// Where a request for 5,000 is after a decision, if a script computes `flag` before these lines.
 fn after(word: &str, flag: &str, lines: &str) -> String {
@@ -30,6 +31,9 @@ fn a_reject_does_not_take_the_way_of_small_amounts() {
         ("1", "xor x -> c [= order.total > 1000 and decision != \"reject\"], pay default".into()),
         ("1", "xor x -> c [${kind == 'it' && decision != 'reject'}], pay default".into()),
         ("1", "xor x -> c [= amount + 5000 > 1000 and decision = \"approve\"], pay default".into()),
+        ("1", format!("xor x -> c [= {BY_DATE}], pay default")),
+        (BY_DATE, "xor x -> c [= flag], pay default".into()),
+        (&NEEDS_CFO.replace("amount", "amount + 5000"), "xor x -> c [= flag], pay default".into()),
         (NEEDS_CFO, "xor x -> c [= flag], pay default".into()),
         (
             &NEEDS_CFO.replace("amount", "order.total"),
