@@ -3,7 +3,7 @@
 //! The instance ranks them by their words alone. The file says more: which word holds the request back, and which
 //! variable stands for a decision.
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, ElementKind, Repeat};
 use expr::Value;
 
 use super::recount::Retry;
@@ -17,6 +17,9 @@ use crate::event::DebtKind;
 use crate::instance::{DECISION, Instance, Visit};
 use crate::key::LocalId;
 use crate::{APPROVE, REJECT, is_refusal};
+
+/// The words of calls are looked for in so many forks and sub-processes inside each other.
+const DEPTH_MAX: usize = 32;
 
 /// The decision that a branch goes on with after this number of its visits.
 pub(crate) fn decision_after<'s>(
@@ -78,20 +81,13 @@ pub(crate) fn join(ctx: &mut Ctx<'_>, branch: LocalId) {
 
 /// A call hands its word back as the variable `decision`, so the last branch would win. None if the right one has.
 fn with_calls(ctx: &Ctx<'_>, branch: LocalId) -> Option<Value> {
-    let state = ctx.state();
-    let fork = state.branch(branch).path.last()?.region.filter(|_| ctx.model.has_calls())?;
-    let of_call = |own: &LocalId| {
-        let mut visits = state.branch(*own).path.iter();
-        let call = visits.rfind(|it| it.done.is_some() || !it.called.is_empty())?;
-        let word = called::word_handed_back(ctx, call)?;
-        Some((weight::of_call(ctx, call.element, &word), word))
+    let fork = ctx.state().branch(branch).path.last().filter(|_| ctx.model.has_calls())?;
+    let said = Some(words_inside(ctx, fork, DEPTH_MAX)).filter(|it| has_call(ctx, it))?;
+    let weighed = |(node, word): Said| match is_call(ctx, node) {
+        true => (weight::of_call(ctx, node, &word), word),
+        false => (weight::of(ctx, node, &word), word),
     };
-    let mut all = Vec::from_iter(state.region(fork).branches.iter().filter_map(of_call));
-    all.first()?;
-    let own = last_results(ctx, branch, usize::MAX)
-        .into_iter()
-        .filter(|it| it.gave > state.branch(branch).path.last().map_or(0, |fork| fork.gave));
-    all.extend(own.map(|it| (weight_at(ctx, it), word_at(it).to_owned())));
+    let all = Vec::from_iter(said.into_iter().map(weighed));
     if all.iter().any(|it| is_refusal(&it.1)) || all.iter().all(|it| words::is_yes(&it.1)) {
         return None;
     }
@@ -99,6 +95,70 @@ fn with_calls(ctx: &Ctx<'_>, branch: LocalId) -> Option<Value> {
     let word = |it: &(weight::Weight, String)| Value::from(it.1.as_str());
     let heaviest = all.iter().max_by_key(|it| (it.0, Some(word(it)) == now)).map(word);
     heaviest.filter(|it| Some(it) != now.as_ref())
+}
+
+/// A word, with the task that has said it or the call that has handed it back.
+type Said = (ElementIndex, String);
+
+/// The last words on each way through these visits.
+fn last_words(ctx: &Ctx<'_>, path: &[Visit], depth: usize) -> Vec<Said> {
+    let at = |visit: &Visit| {
+        let inside = words_inside(ctx, visit, depth);
+        if !inside.is_empty() {
+            return inside;
+        }
+        let own = visit.done.as_ref().map(|_| word_at(visit).to_owned());
+        Vec::from_iter(called::word_handed_back(ctx, visit).or(own).map(|it| (visit.element, it)))
+    };
+    path.iter().rev().map(at).find(|it| !it.is_empty()).unwrap_or_default()
+}
+
+/// Those in the branches of a fork or a sub-process, in all runs, or in the last round of a loop.
+fn words_inside(ctx: &Ctx<'_>, visit: &Visit, depth: usize) -> Vec<Said> {
+    let Some(region) = visit.region.filter(|_| depth > 0) else { return Vec::new() };
+    let branches = ctx.state().region(region).branches.iter().rev();
+    let is_loop = matches!(ctx.element(visit.element).extras().repeat, Some(Repeat::Loop { .. }));
+    let last = branches.take(if is_loop { 1 } else { usize::MAX }).rev();
+    last.flat_map(|it| last_words(ctx, &ctx.state().branch(*it).path, depth - 1)).collect()
+}
+
+fn is_call(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    matches!(ctx.element(node).kind, ElementKind::CallActivity(_))
+}
+
+fn has_call(ctx: &Ctx<'_>, said: &[Said]) -> bool {
+    said.iter().any(|it| is_call(ctx, it.0))
+}
+
+/// True for a visit at which lines may read the decision: its own, or those of a caller.
+fn is_read(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let visit = spot.visit(ctx.state());
+    match &ctx.element(visit.element).kind {
+        ElementKind::EndEvent(_) => {
+            spot.branch == Instance::ROOT_BRANCH && ctx.state().parent().is_some()
+        }
+        _ => {
+            visit.decision.is_some() && !ctx.model.readers_at(Point::Out(visit.element)).is_empty()
+        }
+    }
+}
+
+/// The word that counts at a visit, and all that it was chosen from. None if there is no doubt.
+fn joined_words(ctx: &Ctx<'_>, spot: Spot) -> Option<(String, Vec<Said>)> {
+    let state = ctx.state();
+    let before = &state.branch(spot.branch).path[..spot.index];
+    let said = if ctx.model.has_calls() { last_words(ctx, before, DEPTH_MAX) } else { Vec::new() };
+    if has_call(ctx, &said) {
+        let read = match &spot.visit(state).decision {
+            Some(choice) => choice.inputs.get(DECISION).cloned(),
+            None => evaluate::read(ctx, spot.branch, DECISION),
+        };
+        return Some((read?.to_text(), said));
+    }
+    state.decision_after(spot.branch, spot.index).filter(|it| !words::is_yes(it))?;
+    let results = last_results(ctx, spot.branch, spot.index).into_iter();
+    let said = results.map(|it| (it.element, word_at(it).to_owned())).collect();
+    Some((decision_after(ctx, spot.branch, spot.index)?.to_owned(), said))
 }
 
 fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
@@ -126,21 +186,20 @@ fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
 /// Nobody knows which of the two is meant.
 pub(super) fn disputed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let (word, all) = match (visit.done.as_deref(), &visit.decision) {
-        (Some(done), _) => {
+    let joined;
+    let (word, all) = match visit.done.as_deref() {
+        Some(done) => {
             let (task, rules) = (done.vote.as_deref()?, rules_of(ctx, visit.element));
             let is_late = done.automatic.is_some()
                 && !vote::words(rules, task, false).any(|it| it == word_at(visit));
             let said = vote::words(rules, task, false).filter(|_| !is_late);
             (word_at(visit), Vec::from_iter(said.map(|it| (visit.element, it))))
         }
-        (None, Some(_)) if !ctx.model.readers_at(Point::Out(visit.element)).is_empty() => {
-            state.decision_after(spot.branch, spot.index).filter(|it| !words::is_yes(it))?;
-            let results = last_results(ctx, spot.branch, spot.index).into_iter();
-            let word = decision_after(ctx, spot.branch, spot.index)?;
-            (word, Vec::from_iter(results.map(|it| (it.element, word_at(it)))))
+        None if is_read(ctx, spot) => {
+            joined = joined_words(ctx, spot)?;
+            (joined.0.as_str(), Vec::from_iter(joined.1.iter().map(|it| (it.0, it.1.as_str()))))
         }
-        _ => return None,
+        None => return None,
     };
     let own = *all.iter().find(|it| it.1 == word && !is_refusal(word))?;
     let is_apart = |it: &&(ElementIndex, &str)| {

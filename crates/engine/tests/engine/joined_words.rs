@@ -144,6 +144,51 @@ fn the_word_of_a_call_is_weighed_with_those_of_other_branches() {
 }
 
 #[test]
+fn a_call_and_a_branch_that_ask_for_different_people_stop_the_request() {
+    let caller = "start s -> f\nand f -> c, b\nCALL\nflow c -> j\nuser b who=bob -> j\nand j -> x
+        xor x -> l [= decision = \"legal\"], u [= decision = \"audit\"], pay default
+        user l who=law -> pay\nuser u who=law -> pay\njob pay -> e\nend e";
+    let called = "start s -> z\nuser z who=zed +words=legal,audit -> e\nend e";
+    for (bob, zed, stops) in
+        [("legal", "audit", true), ("audit", "legal", true), ("legal", "legal", false)]
+    {
+        let acts =
+            [(0, format!("b user=bob decision={bob}")), (1, format!("z user=zed decision={zed}"))];
+        for order in [[0, 1], [1, 0]] {
+            let mut family = Family::start(caller, called);
+            family.members[0].may_stop = true;
+            for (at, act) in order.map(|it| &acts[it]) {
+                family.run(*at, &format!("complete {act}"));
+            }
+            family.caller(&format!("complete {} user=law", family.state()));
+            assert_eq!(
+                family.state().contains("lead different ways"),
+                stops,
+                "{bob} {zed} {order:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_called_process_stops_if_its_branches_ask_for_different_people_of_the_caller() {
+    let caller = "start s -> c\nCALL\nflow c -> x
+        xor x -> l [= decision = \"legal\"], u [= decision = \"audit\"], pay default
+        user l who=law -> pay\nuser u who=law -> pay\njob pay -> e\nend e";
+    let called = "start s -> f\nand f -> a, b\nuser a who=p +words=legal,audit -> j
+        user b who=q +words=legal,audit -> j\nand j -> e\nend e";
+    for (second, wanted) in [("audit", "c"), ("legal", "l"), ("approve", "l")] {
+        let mut family = Family::start(caller, called);
+        family.members[1].may_stop = true;
+        family.child(&format!(
+            "complete a user=p decision=legal; complete b user=q decision={second}"
+        ));
+        assert_eq!(family.state(), wanted, "{second}");
+        assert_eq!(family.members[1].instance.incidents().len(), usize::from(wanted == "c"));
+    }
+}
+
+#[test]
 fn the_lines_of_a_caller_weigh_the_words_in_a_called_process() {
     let caller =
         "start s -> c\nCALL\nflow c -> x\nxor x -> no [= decision = \"fraud\"], pay default
