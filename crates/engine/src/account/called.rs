@@ -404,7 +404,7 @@ pub(super) fn word_handed_back(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
     word.flatten()
 }
 
-fn takes_all(source: &Element, call: &CallActivity) -> bool {
+pub(super) fn takes_all(source: &Element, call: &CallActivity) -> bool {
     call.own.all_out || (call.all_out && source.extras().outputs.is_empty())
 }
 

@@ -4,6 +4,7 @@
 
 mod results;
 mod own_values;
+mod withheld;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -29,6 +30,7 @@ pub(crate) use results::{
     computes, has_guards, is_any_caller, is_named_by_called, is_named_by_callers, keeps,
     leads_to_payment, records_work,
 };
+pub(super) use withheld::withheld;
 
 /// The id of the debt for values that were approved in a caller.
 pub(crate) const OF_CALLERS: u64 = 0;

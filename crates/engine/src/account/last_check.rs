@@ -24,6 +24,10 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let mut found = recount::unearned(ctx, to);
     found.extend(waivers::outdated(ctx, to));
     found.extend(dropped::owed(ctx));
+    if ctx.model.has_calls() {
+        let way = way::current(ctx.model.definition(), ctx.state(), to);
+        found.extend(way.into_iter().filter_map(|it| calls::withheld(ctx, it)));
+    }
     if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
         return found;
     }
@@ -185,6 +189,9 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
         let is_task = matches!(ctx.element(debt.element).kind, ElementKind::UserTask(_));
         let how = if is_task { "reroute" } else { "correct" };
         return format!("{how} to {node}, resolve this incident with the old value, or skip it");
+    }
+    if debt.kind == DebtKind::Word && debt.retry.is_some() {
+        return format!("reroute to a task before {node}, or skip this incident");
     }
     if !debt.can_be_asked_again(ctx) {
         let has_advice = debt.kind == DebtKind::Value && debt.retry.is_none();

@@ -134,6 +134,11 @@ impl Entry {
                 )
             }
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
+            DebtKind::Value if calls::withheld(ctx, self.spot).is_some() => {
+                format!(
+                    "the process that {node} called guards {names}, but the call has not handed that in: map it in the file, or rename it if it means something else"
+                )
+            }
             DebtKind::Value if self.retry.is_some() => {
                 format!(
                     "the request has passed {node} only because {names} was overwritten, or is left from an undone round"

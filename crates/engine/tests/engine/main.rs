@@ -51,6 +51,7 @@ mod lines;
 mod lines_and_words;
 mod shared_lines;
 mod joined_words;
+mod withheld;
 mod mapped_tasks;
 mod models;
 mod notices;
