@@ -19,7 +19,7 @@ use super::{
 use crate::back::Spot;
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
-use crate::data::computed;
+use crate::data::{computed, evaluate};
 use crate::event::{DebtKind, Outcome, OutcomeClass};
 use crate::flow::route;
 use crate::instance::{ActivityState, DECISION, Instance, Measure, OUTCOME_VARIABLES, Visit};
@@ -391,17 +391,26 @@ fn changed_under_guard(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
     changed.into_iter().map(|it| it.name).collect()
 }
 
-/// The word with which the instance of a call has ended, if the call hands all variables back.
+/// The word that a call has handed back as `decision`, by a mapping or with all variables.
 pub(super) fn word_handed_back(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
     let source = ctx.element(visit.element);
     let ElementKind::CallActivity(call) = &source.kind else { return None };
-    let child = visit.called.last().filter(|_| takes_all(source, call))?;
-    let word = inside(ctx, *child, |there| {
-        there.state().decision_of(Instance::ROOT_BRANCH).map(|it| {
-            combined::variables(there).get(DECISION).map_or_else(|| it.to_owned(), Value::to_text)
-        })
-    });
-    word.flatten()
+    let mut outputs = call.outputs.iter().chain(&call.own.outputs).chain(&source.extras().outputs);
+    let mapping = outputs.rfind(|it| it.target == [DECISION]);
+    let child = visit.called.last().filter(|_| mapping.is_some() || takes_all(source, call))?;
+    let (said, mut variables) = inside(ctx, *child, |there| {
+        let said = there.state().decision_of(Instance::ROOT_BRANCH).map(str::to_owned);
+        (said, combined::variables(there))
+    })?;
+    let said = said?;
+    if let Some(mapping) = mapping {
+        variables = evaluate::mappings_over(ctx, &variables, std::slice::from_ref(mapping)).ok()?;
+    }
+    match variables.get(DECISION) {
+        Some(Value::String(word)) => Some(word.to_string()),
+        Some(_) => None,
+        None => Some(said),
+    }
 }
 
 pub(super) fn takes_all(source: &Element, call: &CallActivity) -> bool {

@@ -74,6 +74,11 @@ fn or_heavier<'s>(
 /// Branches have joined. The variables that stand for their decisions get the one that counts for all.
 pub(crate) fn join(ctx: &mut Ctx<'_>, branch: LocalId) {
     join_verdicts(ctx, branch);
+    join_calls(ctx, branch);
+}
+
+/// The same for the words of calls, also at the end of runs or of a sub-process.
+pub(crate) fn join_calls(ctx: &mut Ctx<'_>, branch: LocalId) {
     if let Some(word) = with_calls(ctx, branch) {
         ctx.set_variables(branch, &Variables::from([(DECISION.into(), word)]));
     }
@@ -82,7 +87,8 @@ pub(crate) fn join(ctx: &mut Ctx<'_>, branch: LocalId) {
 /// A call hands its word back as the variable `decision`, so the last branch would win. None if the right one has.
 fn with_calls(ctx: &Ctx<'_>, branch: LocalId) -> Option<Value> {
     let fork = ctx.state().branch(branch).path.last().filter(|_| ctx.model.has_calls())?;
-    let said = Some(words_inside(ctx, fork, DEPTH_MAX)).filter(|it| has_call(ctx, it))?;
+    let said =
+        Some(words_inside(ctx, fork, DEPTH_MAX)).filter(|it| it.len() > 1 && has_call(ctx, it))?;
     let weighed = |(node, word): Said| match is_call(ctx, node) {
         true => (weight::of_call(ctx, node, &word), word),
         false => (weight::of(ctx, node, &word), word),
@@ -130,35 +136,35 @@ fn has_call(ctx: &Ctx<'_>, said: &[Said]) -> bool {
     said.iter().any(|it| is_call(ctx, it.0))
 }
 
-/// True for a visit at which lines may read the decision: its own, or those of a caller.
-fn is_read(ctx: &Ctx<'_>, spot: Spot) -> bool {
-    let visit = spot.visit(ctx.state());
-    match &ctx.element(visit.element).kind {
-        ElementKind::EndEvent(_) => {
-            spot.branch == Instance::ROOT_BRANCH && ctx.state().parent().is_some()
-        }
-        _ => {
-            visit.decision.is_some() && !ctx.model.readers_at(Point::Out(visit.element)).is_empty()
-        }
-    }
+/// After how many visits of its branch the decision is read at a visit: by its lines, or by those of a caller if the
+/// instance ends there. None if nobody reads it.
+fn visits_read(ctx: &Ctx<'_>, spot: Spot) -> Option<usize> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let ends_call = state.parent().is_some()
+        && spot.branch == Instance::ROOT_BRANCH
+        && spot.index + 1 == state.branch(spot.branch).path.len()
+        && !state.is_alive(Instance::ROOT_REGION);
+    let has_lines =
+        || visit.decision.is_some() && !ctx.model.readers_at(Point::Out(visit.element)).is_empty();
+    if ends_call { Some(spot.index + 1) } else { has_lines().then_some(spot.index) }
 }
 
 /// The word that counts at a visit, and all that it was chosen from. None if there is no doubt.
-fn joined_words(ctx: &Ctx<'_>, spot: Spot) -> Option<(String, Vec<Said>)> {
+fn joined_words(ctx: &Ctx<'_>, spot: Spot, visits: usize) -> Option<(String, Vec<Said>)> {
     let state = ctx.state();
-    let before = &state.branch(spot.branch).path[..spot.index];
+    let before = &state.branch(spot.branch).path[..visits];
     let said = if ctx.model.has_calls() { last_words(ctx, before, DEPTH_MAX) } else { Vec::new() };
     if has_call(ctx, &said) {
         let read = match &spot.visit(state).decision {
-            Some(choice) => choice.inputs.get(DECISION).cloned(),
-            None => evaluate::read(ctx, spot.branch, DECISION),
+            Some(choice) if visits == spot.index => choice.inputs.get(DECISION).cloned(),
+            _ => evaluate::read(ctx, spot.branch, DECISION),
         };
         return Some((read?.to_text(), said));
     }
-    state.decision_after(spot.branch, spot.index).filter(|it| !words::is_yes(it))?;
-    let results = last_results(ctx, spot.branch, spot.index).into_iter();
+    state.decision_after(spot.branch, visits).filter(|it| !words::is_yes(it))?;
+    let results = last_results(ctx, spot.branch, visits).into_iter();
     let said = results.map(|it| (it.element, word_at(it).to_owned())).collect();
-    Some((decision_after(ctx, spot.branch, spot.index)?.to_owned(), said))
+    Some((decision_after(ctx, spot.branch, visits)?.to_owned(), said))
 }
 
 fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
@@ -195,11 +201,11 @@ pub(super) fn disputed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
             let said = vote::words(rules, task, false).filter(|_| !is_late);
             (word_at(visit), Vec::from_iter(said.map(|it| (visit.element, it))))
         }
-        None if is_read(ctx, spot) => {
-            joined = joined_words(ctx, spot)?;
+        None => {
+            let visits = visits_read(ctx, spot)?;
+            joined = joined_words(ctx, spot, visits)?;
             (joined.0.as_str(), Vec::from_iter(joined.1.iter().map(|it| (it.0, it.1.as_str()))))
         }
-        None => return None,
     };
     let own = *all.iter().find(|it| it.1 == word && !is_refusal(word))?;
     let is_apart = |it: &&(ElementIndex, &str)| {

@@ -177,7 +177,13 @@ fn a_called_process_stops_if_its_branches_ask_for_different_people_of_the_caller
         user l who=law -> pay\nuser u who=law -> pay\njob pay -> e\nend e";
     let called = "start s -> f\nand f -> a, b\nuser a who=p +words=legal,audit -> j
         user b who=q +words=legal,audit -> j\nand j -> e\nend e";
-    for (second, wanted) in [("audit", "c"), ("legal", "l"), ("approve", "l")] {
+    let without_join = called.replace("-> j", "-> e").replace("and j -> e\n", "");
+    for (called, second, wanted) in [
+        (called, "audit", "c"),
+        (&without_join, "audit", "c"),
+        (called, "legal", "l"),
+        (&without_join, "approve", "l"),
+    ] {
         let mut family = Family::start(caller, called);
         family.members[1].may_stop = true;
         family.child(&format!(
@@ -185,6 +191,36 @@ fn a_called_process_stops_if_its_branches_ask_for_different_people_of_the_caller
         ));
         assert_eq!(family.state(), wanted, "{second}");
         assert_eq!(family.members[1].instance.incidents().len(), usize::from(wanted == "c"));
+    }
+}
+
+#[test]
+fn the_word_of_a_call_counts_however_it_comes_back_and_meets_others() {
+    let call = |id: &str, more: &str| {
+        format!(
+            "<callActivity id=\"{id}\" calledElement=\"child\"><extensionElements><camunda:out \
+            source=\"decision\" target=\"decision\"/></extensionElements>{more}</callActivity>"
+        )
+    };
+    let runs = "<multiInstanceLoopCharacteristics><loopCardinality>2</loopCardinality>\
+        </multiInstanceLoopCharacteristics>";
+    let (c, d) = (call("c", ""), call("d", ""));
+    for calls in [
+        format!("start s -> f\nand f -> c, d\n{c}\n{d}\nflow c -> j\nflow d -> j\nand j -> x"),
+        format!("start s -> c\n{}\nflow c -> x", call("c", runs)),
+    ] {
+        let caller = format!(
+            "{calls}\nxor x -> l [= decision = \"legal\"], pay default\nuser l who=law -> pay
+            job pay -> e\nend e"
+        );
+        for words in [["legal", "approve"], ["approve", "legal"]] {
+            let mut family =
+                Family::start(&caller, "start s -> z\nuser z who=zed +words=legal -> e\nend e");
+            for (at, word) in (1..).zip(words) {
+                family.run(at, &format!("complete z user=zed decision={word}"));
+            }
+            assert_eq!(family.state(), "l", "{calls} {words:?}");
+        }
     }
 }
 

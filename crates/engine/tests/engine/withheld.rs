@@ -5,6 +5,8 @@ use crate::one_account::Family;
 const CFO: &str = "start s -> a\nuser a who=cfo +guarded=amount -> e\nend e";
 const COMPUTES: &str = "start s -> f\neval f do==order*2 result=amount -> a
     user a who=cfo +guarded=amount -> e\nend e";
+const BY_KIND: &str = "start s -> x\nxor x -> h [= kind = \"goods\"], a default
+    user h who=hal +guarded=order -> e\nuser a who=cfo +guarded=amount -> e\nend e";
 const STOPS: &str = "guards amount, but the call has not handed that in";
 
 /// A request for 9,000 with a call that has these extensions, after the commands for the called instance.
@@ -55,6 +57,7 @@ fn a_called_process_may_get_the_value_in_any_way() {
         (input("order", "amount"), CFO, "complete a user=cfo"),
         (input("order", "order") + out, COMPUTES, "complete a user=cfo"),
         (String::new(), CFO, "complete a user=cfo $amount=9000"),
+        (input("amount", "amount"), BY_KIND, "complete a user=cfo"),
         (String::new(), &CFO.replace("amount", "discount"), "complete a user=cfo"),
     ] {
         assert_eq!(after(&extensions, called, commands).state(), "pay", "{extensions} {called}");

@@ -11,10 +11,10 @@ use expr::Value;
 use super::{DEPTH_MAX, handed};
 use crate::account::recount::Retry;
 use crate::account::words::{EVERY, is_approval};
-use crate::account::{Entry, called, rests};
+use crate::account::{Entry, called, choices, rests};
 use crate::back::Spot;
 use crate::ctx::Ctx;
-use crate::event::{DebtKind, OutcomeClass};
+use crate::event::DebtKind;
 use crate::instance::{Instance, Visit};
 use crate::key::LocalId;
 use crate::model;
@@ -73,20 +73,24 @@ fn below(ctx: &Ctx<'_>, visit: &Visit, depth: usize) -> Vec<Guarded> {
     children.filter_map(|child| called::inside(ctx, child, read)).flatten().collect()
 }
 
-/// What an instance guards: all if it has completed, since its lines may have left a guard out for want of a value,
-/// and otherwise what was approved. A call may leave out some fields of the start, so `*` counts only in a bare one.
+/// What the approvals of an instance guard, and what its lines may have missed when they left a guard out. A call
+/// may leave out some fields of the start, so `*` counts only in a bare one.
 fn guarded(ctx: &Ctx<'_>, is_bare: bool) -> Vec<Guarded> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let mut names = BTreeSet::from_iter(ctx.model.guarded().iter().cloned());
     if names.remove(EVERY) && is_bare {
         names.extend(definition.form.iter().filter(|it| !it.later).map(|it| it.name.clone()));
     }
-    if state.outcome().is_none_or(|it| it.class != OutcomeClass::Completed) {
-        let mut visits = state.visits_that_stand();
-        visits.retain(|it| it.1.done.iter().any(|it| is_approval(it.decision.as_deref())));
-        names.retain(|name| visits.iter().any(|it| rests::guards(ctx, it.1.element, name)));
-        names.retain(|_| !called::refuses(ctx));
-    }
+    let visits = state.visits_that_stand();
+    let rests_on = |visit: &Visit, name: &str| {
+        let is_approved = visit.done.iter().any(|it| is_approval(it.decision.as_deref()));
+        let made = ctx.model.made_of(name);
+        (is_approved && rests::guards(ctx, visit.element, name))
+            || (visit.decision.is_some()
+                && choices::read_at(ctx, visit.element)
+                    .any(|read| made.iter().any(|it| **it == **read)))
+    };
+    names.retain(|name| visits.iter().any(|it| rests_on(it.1, name)) && !called::refuses(ctx));
     let with_value = |name: String| {
         let value = value_of(state, Instance::ROOT_BRANCH, &name).cloned();
         let is_local = definition.elements.iter().flat_map(model::locals).any(|it| *it == name);
