@@ -8,7 +8,7 @@
 mod stale;
 mod results;
 mod unknown;
-mod rounds;
+pub(super) mod rounds;
 pub(super) mod members;
 pub(super) mod overwritten;
 

@@ -443,7 +443,7 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
                 && !is_set_anew(ctx, spot, name)
                 && !choices::is_left_out_now(ctx, spot, name)
         });
-        if !names.is_empty() {
+        if !names.is_empty() && !derived::rounds::is_of_paid_run(ctx, visit) {
             let people = visit.done.iter().flat_map(|it| it.handlers.clone()).collect();
             let names = names.iter().map(ToString::to_string).collect();
             found.push(Entry {

@@ -176,3 +176,22 @@ fn a_payment_that_an_approval_has_set_off_waits_once_that_is_undone() {
         assert!(has_job(&family), "{acts}");
     }
 }
+
+#[test]
+fn each_run_of_a_sequence_pays_its_own_price() {
+    let text = "start s -> p\nsub p -> k {
+        <multiInstanceLoopCharacteristics isSequential=\"true\"><loopCardinality>2</loopCardinality>\
+        </multiInstanceLoopCharacteristics>
+        start ps -> b\nuser b who=bob -> z\nuser z who=cfo +guarded=price -> pay
+        job pay pays=true -> pe\nend pe\n}\nuser k who=kim -> e\nend e outcome=ok";
+    let mut family = Family::of(text, IDLE);
+    family.caller("start by=ines");
+    for price in [1, 2] {
+        family.caller(&format!("complete b user=bob $price={price}; complete z user=cfo"));
+        family.caller("complete-job pay");
+    }
+    let refusal = family.caller("complete k user=kim $price=900");
+    assert!(refusal.starts_with("! FIELD_NOT_ALLOWED"), "{refusal}");
+    family.caller("complete k user=kim");
+    assert_eq!(family.state(), "completed ok");
+}

@@ -3,9 +3,12 @@
 
 use bpmn::ElementIndex;
 
-use crate::account::{Point, can_reach, choices, elsewhere, has_effect, still_to_come, tokens};
+use crate::account::{
+    Point, can_reach, choices, elsewhere, has_effect, pays, still_to_come, tokens,
+};
 use crate::back::Spot;
 use crate::ctx::Ctx;
+use crate::element::repetition;
 use crate::instance::Visit;
 
 /// The work that goes out in each round of a drawn loop.
@@ -32,6 +35,21 @@ pub(super) fn is_for_later_round(ctx: &Ctx<'_>, spot: Spot, name: &str, since: u
     };
     first.is_some_and(|(at, _)| began <= at && comes_again(at))
         && ctx.model.made_of(name).iter().any(|it| ctx.model.builds_on(it))
+}
+
+/// True for a visit in a sequence of runs, if its run has paid behind it and a later run has passed its element too.
+/// That one answers for the present values.
+pub(in crate::account) fn is_of_paid_run(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let mut around = ctx.model.around(visit.element).skip(1);
+    let Some(runs) = around.find(|it| repetition::is_sequential(ctx, *it)) else { return false };
+    let mut later = ctx.state().visits_that_stand();
+    later.retain(|(_, it)| it.gave > visit.gave && it.left > 0);
+    let again = later.iter().filter(|it| it.1.element == visit.element).map(|it| it.1.gave).min();
+    later.iter().any(|(_, it)| {
+        again.is_some_and(|again| it.gave < again)
+            && pays(ctx.element(it.element))
+            && ctx.model.around(it.element).any(|it| it == runs)
+    })
 }
 
 /// The revision at which a line has led back to before a visit, after work had gone out in its round.
