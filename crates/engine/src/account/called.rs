@@ -13,16 +13,16 @@ use super::refusals::Read;
 use super::shared_lines::has_fallen_through;
 use super::trail::{Trail, is_told_apart};
 use super::{
-    Entry, Point, calls, can_reach, choices, combined, copies, handed_in, refusals, refused_ends,
-    rests, way, words,
+    Entry, Point, calls, can_reach, choices, copies, handed_in, refusals, refused_ends, rests, way,
+    words,
 };
 use crate::back::Spot;
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
-use crate::data::{computed, evaluate};
+use crate::data::computed;
 use crate::event::{DebtKind, Outcome, OutcomeClass};
 use crate::flow::route;
-use crate::instance::{ActivityState, DECISION, Instance, Measure, OUTCOME_VARIABLES, Visit};
+use crate::instance::{ActivityState, Instance, Measure, OUTCOME_VARIABLES, Visit};
 use crate::key::Key;
 use crate::model::readers::{Reader, at_place};
 use crate::model::{self, Role};
@@ -389,28 +389,6 @@ fn changed_under_guard(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
                 && choices::is_guarded(ctx, &it.name))
     });
     changed.into_iter().map(|it| it.name).collect()
-}
-
-/// The word that a call has handed back as `decision`, by a mapping or with all variables.
-pub(super) fn word_handed_back(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
-    let source = ctx.element(visit.element);
-    let ElementKind::CallActivity(call) = &source.kind else { return None };
-    let mut outputs = call.outputs.iter().chain(&call.own.outputs).chain(&source.extras().outputs);
-    let mapping = outputs.rfind(|it| it.target == [DECISION]);
-    let child = visit.called.last().filter(|_| mapping.is_some() || takes_all(source, call))?;
-    let (said, mut variables) = inside(ctx, *child, |there| {
-        let said = there.state().decision_of(Instance::ROOT_BRANCH).map(str::to_owned);
-        (said, combined::variables(there))
-    })?;
-    let said = said?;
-    if let Some(mapping) = mapping {
-        variables = evaluate::mappings_over(ctx, &variables, std::slice::from_ref(mapping)).ok()?;
-    }
-    match variables.get(DECISION) {
-        Some(Value::String(word)) => Some(word.to_string()),
-        Some(_) => None,
-        None => Some(said),
-    }
 }
 
 pub(super) fn takes_all(source: &Element, call: &CallActivity) -> bool {

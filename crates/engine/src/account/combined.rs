@@ -3,11 +3,13 @@
 //! The instance ranks them by their words alone. The file says more: which word holds the request back, and which
 //! variable stands for a decision.
 
-use bpmn::{ElementIndex, ElementKind, Repeat};
-use expr::Value;
+pub(crate) mod call_words;
 
+use bpmn::ElementIndex;
+
+use self::call_words::{Said, has_call, last_words};
 use super::recount::Retry;
-use super::{Entry, Point, called, waivers, way, weight, words};
+use super::{Entry, Point, waivers, way, weight, words};
 use crate::approval::{verdict, vote};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
@@ -17,9 +19,6 @@ use crate::event::DebtKind;
 use crate::instance::{DECISION, Instance, Visit};
 use crate::key::LocalId;
 use crate::{APPROVE, REJECT, is_refusal};
-
-/// The words of calls are looked for in so many forks and sub-processes inside each other.
-const DEPTH_MAX: usize = 32;
 
 /// The decision that a branch goes on with after this number of its visits.
 pub(crate) fn decision_after<'s>(
@@ -74,66 +73,7 @@ fn or_heavier<'s>(
 /// Branches have joined. The variables that stand for their decisions get the one that counts for all.
 pub(crate) fn join(ctx: &mut Ctx<'_>, branch: LocalId) {
     join_verdicts(ctx, branch);
-    join_calls(ctx, branch);
-}
-
-/// The same for the words of calls, also at the end of runs or of a sub-process.
-pub(crate) fn join_calls(ctx: &mut Ctx<'_>, branch: LocalId) {
-    if let Some(word) = with_calls(ctx, branch) {
-        ctx.set_variables(branch, &Variables::from([(DECISION.into(), word)]));
-    }
-}
-
-/// A call hands its word back as the variable `decision`, so the last branch would win. None if the right one has.
-fn with_calls(ctx: &Ctx<'_>, branch: LocalId) -> Option<Value> {
-    let fork = ctx.state().branch(branch).path.last().filter(|_| ctx.model.has_calls())?;
-    let said =
-        Some(words_inside(ctx, fork, DEPTH_MAX)).filter(|it| it.len() > 1 && has_call(ctx, it))?;
-    let weighed = |(node, word): Said| match is_call(ctx, node) {
-        true => (weight::of_call(ctx, node, &word), word),
-        false => (weight::of(ctx, node, &word), word),
-    };
-    let all = Vec::from_iter(said.into_iter().map(weighed));
-    if all.iter().any(|it| is_refusal(&it.1)) || all.iter().all(|it| words::is_yes(&it.1)) {
-        return None;
-    }
-    let now = evaluate::read(ctx, branch, DECISION);
-    let word = |it: &(weight::Weight, String)| Value::from(it.1.as_str());
-    let heaviest = all.iter().max_by_key(|it| (it.0, Some(word(it)) == now)).map(word);
-    heaviest.filter(|it| Some(it) != now.as_ref())
-}
-
-/// A word, with the task that has said it or the call that has handed it back.
-type Said = (ElementIndex, String);
-
-/// The last words on each way through these visits.
-fn last_words(ctx: &Ctx<'_>, path: &[Visit], depth: usize) -> Vec<Said> {
-    let at = |visit: &Visit| {
-        let inside = words_inside(ctx, visit, depth);
-        if !inside.is_empty() {
-            return inside;
-        }
-        let own = visit.done.as_ref().map(|_| word_at(visit).to_owned());
-        Vec::from_iter(called::word_handed_back(ctx, visit).or(own).map(|it| (visit.element, it)))
-    };
-    path.iter().rev().map(at).find(|it| !it.is_empty()).unwrap_or_default()
-}
-
-/// Those in the branches of a fork or a sub-process, in all runs, or in the last round of a loop.
-fn words_inside(ctx: &Ctx<'_>, visit: &Visit, depth: usize) -> Vec<Said> {
-    let Some(region) = visit.region.filter(|_| depth > 0) else { return Vec::new() };
-    let branches = ctx.state().region(region).branches.iter().rev();
-    let is_loop = matches!(ctx.element(visit.element).extras().repeat, Some(Repeat::Loop { .. }));
-    let last = branches.take(if is_loop { 1 } else { usize::MAX }).rev();
-    last.flat_map(|it| last_words(ctx, &ctx.state().branch(*it).path, depth - 1)).collect()
-}
-
-fn is_call(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    matches!(ctx.element(node).kind, ElementKind::CallActivity(_))
-}
-
-fn has_call(ctx: &Ctx<'_>, said: &[Said]) -> bool {
-    said.iter().any(|it| is_call(ctx, it.0))
+    call_words::settle(ctx, branch);
 }
 
 /// After how many visits of its branch the decision is read at a visit: by its lines, or by those of a caller if the
@@ -153,7 +93,7 @@ fn visits_read(ctx: &Ctx<'_>, spot: Spot) -> Option<usize> {
 fn joined_words(ctx: &Ctx<'_>, spot: Spot, visits: usize) -> Option<(String, Vec<Said>)> {
     let state = ctx.state();
     let before = &state.branch(spot.branch).path[..visits];
-    let said = if ctx.model.has_calls() { last_words(ctx, before, DEPTH_MAX) } else { Vec::new() };
+    let said = if ctx.model.has_calls() { last_words(ctx, before) } else { Vec::new() };
     if has_call(ctx, &said) {
         let read = match &spot.visit(state).decision {
             Some(choice) if visits == spot.index => choice.inputs.get(DECISION).cloned(),

@@ -14,7 +14,7 @@ use bpmn::{ElementIndex, Expression, MultiInstance, Repeat};
 use expr::Value;
 
 use super::{beans, boundary_event, user_task};
-use crate::account::{combined, refusals};
+use crate::account::refusals;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate::{self, Counters};
@@ -379,7 +379,6 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, activity: LocalId) {
         let made = u32::try_from(made).expect("runs are counted in 32 bits");
         ctx.set_variables(branch, &collected(name, made, &outputs));
     }
-    combined::join_calls(ctx, branch);
     ctx.push(Move::Route { branch, element });
 }
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{ElementIndex, ElementKind};
 
-use crate::account::{combined, last_check, refusals, refused_ends};
+use crate::account::{last_check, refusals, refused_ends};
 use crate::approval;
 use crate::back;
 use crate::ctx::{Ctx, Move};
@@ -92,7 +92,6 @@ pub(crate) fn complete_scope(ctx: &mut Ctx<'_>, region: LocalId, element: Elemen
         (Some(parent), Some(activity), Some(sub_process)) => {
             ctx.emit(SubProcessCompleted { activity });
             close_attached(ctx, activity);
-            combined::join_calls(ctx, parent);
             ctx.push(Move::Leave { branch: parent, element: sub_process });
         }
         _ => finish(ctx, element),

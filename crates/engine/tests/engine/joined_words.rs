@@ -225,6 +225,39 @@ fn the_word_of_a_call_counts_however_it_comes_back_and_meets_others() {
 }
 
 #[test]
+fn a_call_neither_hides_a_word_nor_loses_its_own() {
+    let caller = "start s -> m\nuser m who=mia -> f\nand f -> a, c\nuser a who=ann -> j\nCALL
+        flow c -> j\nand j -> x\nuser mend who=ines -> m\njob pay -> e\nend e outcome=ok
+        xor x -> mend [= decision = \"rework\"], pay [= decision = \"approve\"], no default
+        end no outcome=no rejected";
+    let by_name = "<callActivity id=\"c\" calledElement=\"child\"><extensionElements><camunda:out \
+        source=\"decision\" target=\"decision\"/></extensionElements></callActivity>";
+    let (job, task) = ("job z -> e", "user z who=zed +onReject=line -> e");
+    for (ann, called, act, wanted) in [
+        ("rework", job, "complete-job z", "mend"),
+        ("approve", job, "complete-job z", "pay"),
+        ("approve", task, "complete z user=zed decision=reject", "rejected no"),
+        ("approve", task, "complete z user=zed decision=ok", "pay"),
+        ("ok", task, "complete z user=zed", "pay"),
+    ] {
+        let acts = [(0, format!("complete a user=ann decision={ann}")), (1, act.to_owned())];
+        for (call, order) in
+            [("CALL", [0, 1]), ("CALL", [1, 0]), (by_name, [0, 1]), (by_name, [1, 0])]
+        {
+            let mut family = Family::start(
+                &caller.replace("CALL", call),
+                &format!("start s -> z\n{called}\nend e"),
+            );
+            family.caller("complete m user=mia decision=approve");
+            for (at, act) in order.map(|it| &acts[it]) {
+                family.run(*at, act);
+            }
+            assert_eq!(family.state(), wanted, "{ann} {act} {call} {order:?}");
+        }
+    }
+}
+
+#[test]
 fn the_lines_of_a_caller_weigh_the_words_in_a_called_process() {
     let caller =
         "start s -> c\nCALL\nflow c -> x\nxor x -> no [= decision = \"fraud\"], pay default
