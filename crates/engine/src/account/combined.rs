@@ -6,6 +6,7 @@
 pub(crate) mod call_words;
 
 use bpmn::ElementIndex;
+use expr::Value;
 
 use self::call_words::{Said, has_call, last_words};
 use super::recount::Retry;
@@ -37,7 +38,8 @@ pub(crate) fn variables(ctx: &Ctx<'_>) -> Variables {
     let word =
         decision_after(ctx, root, usize::MAX).filter(|it| Some(*it) != state.decision_of(root));
     let word = word.filter(|_| state.variable_decision(root).is_none());
-    variables.extend(word.map(|it| (DECISION.into(), it.into())));
+    let word = call_words::read(ctx, root).or(word.map(Value::from));
+    variables.extend(word.map(|it| (DECISION.into(), it)));
     variables
 }
 
@@ -72,42 +74,6 @@ fn or_heavier<'s>(
 
 /// Branches have joined. The variables that stand for their decisions get the one that counts for all.
 pub(crate) fn join(ctx: &mut Ctx<'_>, branch: LocalId) {
-    join_verdicts(ctx, branch);
-    call_words::settle(ctx, branch);
-}
-
-/// After how many visits of its branch the decision is read at a visit: by its lines, or by those of a caller if the
-/// instance ends there. None if nobody reads it.
-fn visits_read(ctx: &Ctx<'_>, spot: Spot) -> Option<usize> {
-    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let ends_call = state.parent().is_some()
-        && spot.branch == Instance::ROOT_BRANCH
-        && spot.index + 1 == state.branch(spot.branch).path.len()
-        && !state.is_alive(Instance::ROOT_REGION);
-    let has_lines =
-        || visit.decision.is_some() && !ctx.model.readers_at(Point::Out(visit.element)).is_empty();
-    if ends_call { Some(spot.index + 1) } else { has_lines().then_some(spot.index) }
-}
-
-/// The word that counts at a visit, and all that it was chosen from. None if there is no doubt.
-fn joined_words(ctx: &Ctx<'_>, spot: Spot, visits: usize) -> Option<(String, Vec<Said>)> {
-    let state = ctx.state();
-    let before = &state.branch(spot.branch).path[..visits];
-    let said = if ctx.model.has_calls() { last_words(ctx, before) } else { Vec::new() };
-    if has_call(ctx, &said) {
-        let read = match &spot.visit(state).decision {
-            Some(choice) if visits == spot.index => choice.inputs.get(DECISION).cloned(),
-            _ => evaluate::read(ctx, spot.branch, DECISION),
-        };
-        return Some((read?.to_text(), said));
-    }
-    state.decision_after(spot.branch, visits).filter(|it| !words::is_yes(it))?;
-    let results = last_results(ctx, spot.branch, visits).into_iter();
-    let said = results.map(|it| (it.element, word_at(it).to_owned())).collect();
-    Some((decision_after(ctx, spot.branch, visits)?.to_owned(), said))
-}
-
-fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
     if !ctx.model.definition().elements.iter().any(|it| verdict::variable(it, APPROVE).is_some()) {
         return;
     }
@@ -126,6 +92,37 @@ fn join_verdicts(ctx: &mut Ctx<'_>, branch: LocalId) {
             && ctx.state().variable(branch, name) != Some(value)
     });
     ctx.set_variables(branch, &bound);
+}
+
+/// After how many visits of its branch the decision is read at a visit: by its lines, or by those of a caller if the
+/// instance ends there. None if nobody reads it.
+fn visits_read(ctx: &Ctx<'_>, spot: Spot) -> Option<usize> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let ends_call = state.parent().is_some()
+        && spot.branch == Instance::ROOT_BRANCH
+        && spot.index + 1 == state.branch(spot.branch).path.len()
+        && !state.is_alive(Instance::ROOT_REGION);
+    let has_lines =
+        || visit.decision.is_some() && !ctx.model.readers_at(Point::Out(visit.element)).is_empty();
+    if ends_call { Some(spot.index + 1) } else { has_lines().then_some(spot.index) }
+}
+
+/// The word that counts at a visit, and all that it was chosen from. None if there is no doubt.
+fn joined_words(ctx: &Ctx<'_>, spot: Spot, visits: usize) -> Option<(String, Vec<Said>)> {
+    let state = ctx.state();
+    let said =
+        if ctx.model.has_calls() { last_words(ctx, spot.branch, visits) } else { Vec::new() };
+    if has_call(ctx, &said) {
+        let read = match &spot.visit(state).decision {
+            Some(choice) if visits == spot.index => choice.inputs.get(DECISION).cloned(),
+            _ => evaluate::read(ctx, spot.branch, DECISION),
+        };
+        return Some((read?.to_text(), said));
+    }
+    state.decision_after(spot.branch, visits).filter(|it| !words::is_yes(it))?;
+    let results = last_results(ctx, spot.branch, visits).into_iter();
+    let said = results.map(|it| (it.element, word_at(it).to_owned())).collect();
+    Some((decision_after(ctx, spot.branch, visits)?.to_owned(), said))
 }
 
 /// The debt of a visit whose result or lines follow one word, if that leads past somebody whom another word asks for.

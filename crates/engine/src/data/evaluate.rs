@@ -106,6 +106,12 @@ fn is_counter(name: &str) -> bool {
 
 impl Seen<'_> {
     fn variable(&self, name: &str) -> Option<Value> {
+        if let (DECISION, From::Branch(branch)) = (name, self.from)
+            && let Some(word) = combined::call_words::read(self.ctx, branch)
+            && !self.is_undecided(branch)
+        {
+            return Some(word);
+        }
         match (name, self.from) {
             (DECISIONS, _) => None,
             (DECISION, From::Branch(branch)) => {

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, FlowIndex};
 
-use crate::account::combined::call_words;
 use crate::account::{own_lines, refusals};
 use crate::back;
 use crate::command::Variables;
@@ -31,7 +30,6 @@ type CantChoose = (IncidentCode, String);
 
 /// Leaves an element by the flows that it chooses, or by all of them if it has nothing to choose.
 pub(crate) fn leave(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
-    call_words::settle(ctx, branch);
     let stays = approval::open_step(ctx, branch, element, false)
         || last_look::leads_away(ctx, branch, element)
         || (ctx.state().account().went_back_by_itself()

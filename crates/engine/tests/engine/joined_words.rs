@@ -258,6 +258,35 @@ fn a_call_neither_hides_a_word_nor_loses_its_own() {
 }
 
 #[test]
+fn each_branch_reads_its_own_word_beside_a_call() {
+    let behind = "and j -> pay\njob k -> x\nxor x -> l [= decision = \"legal\"], g default
+        user l who=law -> g\nxor g -> j\njob pay -> e\nend e";
+    for (lines, ann, zed, wanted) in [
+        (["j", "k"], "approve", "legal", "l"),
+        (["j", "k"], "legal", "approve", "pay"),
+        (["k", "j"], "legal", "approve", "l"),
+        (["k", "j"], "approve", "legal", "pay"),
+    ] {
+        let [of_task, of_call] = lines;
+        let caller = format!(
+            "start s -> f\nand f -> a, c\nuser a who=ann +words=legal -> {of_task}\nCALL
+            flow c -> {of_call}\n{behind}"
+        );
+        let acts =
+            [(0, format!("a user=ann decision={ann}")), (1, format!("z user=zed decision={zed}"))];
+        for order in [[0, 1], [1, 0]] {
+            let mut family =
+                Family::start(&caller, "start s -> z\nuser z who=zed +words=legal -> e\nend e");
+            for (at, act) in order.map(|it| &acts[it]) {
+                family.run(*at, &format!("complete {act}"));
+            }
+            family.caller("complete-job k");
+            assert!(family.state().split(", ").any(|it| it == wanted), "{}", family.state());
+        }
+    }
+}
+
+#[test]
 fn the_lines_of_a_caller_weigh_the_words_in_a_called_process() {
     let caller =
         "start s -> c\nCALL\nflow c -> x\nxor x -> no [= decision = \"fraud\"], pay default

@@ -1,14 +1,13 @@
 //! The words that calls hand back.
 //!
-//! They come as the variable `decision`, which hides the words of tasks. So whoever ended last would win, even a call
-//! in which nobody has decided. Behind each call, and wherever ways meet, the variable gets the word that counts.
+//! They come as the variable `decision`, which all branches share, and which the next task removes. So lines don't read
+//! that variable. They read the word of each call from its instance, on their own way, as they do for tasks.
 
 use bpmn::{ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
-use super::{variables, word_at};
+use super::{decision_after, variables, word_at};
 use crate::account::{called, weight, words};
-use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::instance::{DECISION, Instance, Visit};
@@ -21,56 +20,66 @@ const DEPTH_MAX: usize = 32;
 /// A word, with the task that has said it or the call that has handed it back.
 pub(super) type Said = (ElementIndex, String);
 
-/// A branch goes on from its last visit.
-pub(crate) fn settle(ctx: &mut Ctx<'_>, branch: LocalId) {
-    if let Some(word) = ctx.model.has_calls().then(|| due_word(ctx, branch)).flatten() {
-        ctx.set_variables(branch, &Variables::from([(DECISION.into(), word)]));
-    }
-}
-
-/// None if lines read the right word already.
-fn due_word(ctx: &Ctx<'_>, branch: LocalId) -> Option<Value> {
-    let (state, path) = (ctx.state(), &ctx.state().branch(branch).path);
-    let last = path.last()?;
-    let inside = state.visits_in(last.region.into_iter().collect());
-    let mut visits = inside.iter().map(|it| it.1).chain([last]);
-    visits.find(|it| hands_back(ctx, it).is_some())?;
-    if matches!(hands_back(ctx, last), Some(Handing::Formula(_))) {
+/// The decision that a branch reads. None if calls change nothing about it.
+pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId) -> Option<Value> {
+    let state = ctx.state();
+    if !ctx.model.has_calls() || state.decision_of(branch).is_some_and(is_refusal) {
         return None;
     }
-    let said = last_words(ctx, path);
-    let is_set_by_step = |(_, it): &(LocalId, &Visit)| {
-        it.called.is_empty()
-            && it.region.is_none()
-            && (it.gave..it.left).contains(&state.changed_at(DECISION))
-    };
-    let is_right = match state.variable(branch, DECISION) {
-        None => !has_call(ctx, &said),
-        Some(_) => said.len() < 2 && state.visits_that_stand().iter().any(is_set_by_step),
-    };
-    if is_right || state.decision_of(branch).is_some_and(is_refusal) {
+    let variable = state.variable(branch, DECISION).map(Value::to_text);
+    if variable.as_ref().is_some_and(|it| !is_of_call(ctx, it)) {
         return None;
     }
-    let now = evaluate::read(ctx, branch, DECISION).filter(|it| *it != Value::Null);
-    let now = now.map(|it| it.to_text());
-    let is_now = |word: &str| now.as_deref() == Some(words::as_read(ctx.model, word));
-    let (node, word) = said.iter().max_by_key(|(node, word)| {
-        let weigh = if is_call(ctx, *node) { weight::of_call } else { weight::of };
-        (is_refusal(word), weigh(ctx, *node, word), is_now(word))
-    })?;
-    // A file of another engine may have a variable of this name, and tasks that say nothing about it.
-    let is_plain =
-        matches!(&ctx.element(*node).kind, ElementKind::UserTask(it) if it.approval.is_none());
-    let gives_way =
-        |now: &str| words::is_yes(now) || (!is_plain && said.iter().any(|it| it.1 == now));
-    let counts = !words::is_yes(word)
-        || (ctx.model.used_names().contains(DECISION) && now.as_deref().is_none_or(gives_way));
-    (counts && !is_now(word)).then(|| words::as_read(ctx.model, word).into())
+    let (said, of_tasks) =
+        (last_words(ctx, branch, usize::MAX), decision_after(ctx, branch, usize::MAX));
+    let word = match &said[..] {
+        _ if !has_call(ctx, &said) => variable.as_ref().and(of_tasks)?,
+        // A call that has handed back no word does not overrule one.
+        [(_, word)] if variable.is_none() && words::is_yes(word) => {
+            of_tasks.filter(|it| !words::is_yes(it)).unwrap_or(word)
+        }
+        [(_, word)] => word,
+        _ => {
+            let weighed = |(node, word): &&Said| {
+                let weigh = if is_call(ctx, *node) { weight::of_call } else { weight::of };
+                (is_refusal(word), weigh(ctx, *node, word), variable.as_ref() == Some(word))
+            };
+            &said.iter().max_by_key(weighed)?.1
+        }
+    };
+    // The variable may be no text.
+    Some(words::as_read(ctx.model, word))
+        .filter(|it| variable.as_deref() != Some(it))
+        .map(Value::from)
 }
 
-/// The last words on each way through these visits.
-pub(super) fn last_words(ctx: &Ctx<'_>, path: &[Visit]) -> Vec<Said> {
-    last_within(ctx, path, DEPTH_MAX)
+/// True if a call has given the variable this value, and its instance can still tell what was said.
+fn is_of_call(ctx: &Ctx<'_>, value: &str) -> bool {
+    let at = ctx.state().changed_at(DECISION);
+    let mut visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+    visits.any(|visit| {
+        let is_then = visit.gave <= at && (visit.left == 0 || at < visit.left);
+        is_then
+            && match hands_back(ctx, visit) {
+                Some(Handing::Copy) => {
+                    visit.called.iter().all(|it| called::inside(ctx, *it, |_| ()).is_some())
+                }
+                _ => word_of_call(ctx, visit).is_some_and(|it| it == value),
+            }
+    })
+}
+
+/// The last words on each way to a branch, after this number of its visits.
+pub(super) fn last_words(ctx: &Ctx<'_>, mut branch: LocalId, mut visits: usize) -> Vec<Said> {
+    let state = ctx.state();
+    loop {
+        let own = state.branch(branch);
+        let said = last_within(ctx, &own.path[..visits.min(own.path.len())], DEPTH_MAX);
+        match state.region(own.region).parent.filter(|_| said.is_empty()) {
+            Some(parent) => (branch, visits) = (parent, state.passed_before(own.region)),
+            None => return said,
+        }
+    }
 }
 
 fn last_within(ctx: &Ctx<'_>, path: &[Visit], depth: usize) -> Vec<Said> {
@@ -118,7 +127,9 @@ fn word_of_call(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
     let handing = hands_back(ctx, visit)?;
     let (said, is_set, mut all) = called::inside(ctx, *visit.called.last()?, |there| {
         let said = there.state().decision_of(Instance::ROOT_BRANCH).map(str::to_owned);
-        (said, there.state().has_changed_since_start(DECISION), variables(there))
+        let is_set = there.state().has_changed_since_start(DECISION)
+            || read(there, Instance::ROOT_BRANCH).is_some();
+        (said, is_set, variables(there))
     })?;
     match handing {
         Handing::Formula(mapping) => {
