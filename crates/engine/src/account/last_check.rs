@@ -24,10 +24,6 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let mut found = recount::unearned(ctx, to);
     found.extend(waivers::outdated(ctx, to));
     found.extend(dropped::owed(ctx));
-    if ctx.model.has_calls() {
-        let way = way::current(ctx.model.definition(), ctx.state(), to);
-        found.extend(way.into_iter().filter_map(|it| calls::withheld(ctx, it)));
-    }
     if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
         return found;
     }
@@ -38,7 +34,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         debts::at(ctx, spot, &mut found);
         found.extend(interrupted::owed(ctx, spot, &way));
         found.extend(combined::disputed(ctx, spot));
-        found.extend(called::kept_there(ctx, spot));
+        found.extend(called::kept_there(ctx, spot).or_else(|| calls::withheld(ctx, spot)));
         found.extend(locals::approved_inside(ctx, spot));
     }
     found.extend(waivers::dropped_detour(ctx));

@@ -134,7 +134,9 @@ impl Entry {
                 )
             }
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
-            DebtKind::Value if calls::withheld(ctx, self.spot).is_some() => {
+            DebtKind::Value
+                if self.retry.is_some() && calls::withheld(ctx, self.spot).is_some() =>
+            {
                 format!(
                     "the process that {node} called guards {names}, but the call has not handed that in: map it in the file, or rename it if it means something else"
                 )

@@ -6,7 +6,7 @@ use crate::key::Key;
 
 /// True if another person than the initiator has decided something that was not undone: a task, a vote
 /// or a temporary step. Called instances count whether they run or have ended.
-pub(super) fn is_made(ctx: &Ctx<'_>) -> bool {
+pub(crate) fn is_made(ctx: &Ctx<'_>) -> bool {
     let initiator = ctx.state().initiator();
     if is_made_in(ctx.state(), initiator) {
         return true;

@@ -13,7 +13,7 @@ mod passed_joins;
 mod set_aside;
 mod event_branches;
 mod end_instance;
-mod first_decision;
+pub(crate) mod first_decision;
 mod return_to_caller;
 mod leave;
 mod enter_node;

@@ -7,6 +7,7 @@ use bpmn::{ElementIndex, ElementKind, Expression, Mapping, MappingSource, Text};
 use expr::Value;
 
 use crate::account::{choices, combined, words};
+use crate::back::first_decision;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::clock::{Clock, OnlyTime};
@@ -108,7 +109,7 @@ impl Seen<'_> {
     fn variable(&self, name: &str) -> Option<Value> {
         if let (DECISION, From::Branch(branch)) = (name, self.from)
             && let Some(word) = combined::call_words::read(self.ctx, branch)
-            && !self.is_undecided(branch)
+            && (!self.is_undecided(branch) || first_decision::is_made(self.ctx))
         {
             return Some(word);
         }

@@ -287,6 +287,18 @@ fn each_branch_reads_its_own_word_beside_a_call() {
 }
 
 #[test]
+fn the_next_task_reads_the_word_of_a_call() {
+    let caller = "start s -> c\nCALL\nflow c -> a
+        user a who=law +autoSkip==decision!=\"legal\" -> pay\njob pay -> e\nend e";
+    for (word, wanted) in [("legal", "a"), ("approve", "pay")] {
+        let mut family =
+            Family::start(caller, "start s -> z\nuser z who=zed +words=legal -> e\nend e");
+        family.child(&format!("complete z user=zed decision={word}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
 fn the_lines_of_a_caller_weigh_the_words_in_a_called_process() {
     let caller =
         "start s -> c\nCALL\nflow c -> x\nxor x -> no [= decision = \"fraud\"], pay default

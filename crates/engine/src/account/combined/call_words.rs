@@ -47,10 +47,10 @@ pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId) -> Option<Value> {
             &said.iter().max_by_key(weighed)?.1
         }
     };
+    let word = words::as_read(ctx.model, word);
     // The variable may be no text.
-    Some(words::as_read(ctx.model, word))
-        .filter(|it| variable.as_deref() != Some(it))
-        .map(Value::from)
+    let own = state.variable(branch, DECISION).filter(|_| variable.as_deref() == Some(word));
+    Some(own.cloned().unwrap_or_else(|| word.into()))
 }
 
 /// True if a call has given the variable this value, and its instance can still tell what was said.
@@ -128,7 +128,7 @@ fn word_of_call(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
     let (said, is_set, mut all) = called::inside(ctx, *visit.called.last()?, |there| {
         let said = there.state().decision_of(Instance::ROOT_BRANCH).map(str::to_owned);
         let is_set = there.state().has_changed_since_start(DECISION)
-            || read(there, Instance::ROOT_BRANCH).is_some();
+            || has_call(there, &last_words(there, Instance::ROOT_BRANCH, usize::MAX));
         (said, is_set, variables(there))
     })?;
     match handing {
