@@ -478,3 +478,13 @@ fn a_temporary_step_at_a_repeated_task_is_asked_about_a_new_value_in_a_later_rou
     says(&after(&process, &raised), "= a");
     assert!(!after(&process, &format!("{raised}; complete a user=cy")).starts_with('!'));
 }
+
+#[test]
+fn a_group_in_which_only_the_initiator_remains_does_not_pass() {
+    for on_self in ["skip", "superior"] {
+        let rules = format!("who.groups=fin +onSelf={on_self} +onEmpty=pass");
+        let printed =
+            last(&rules, "person ines groups=fin; person fay groups=fin off; start by=ines");
+        assert!(printed.contains("fay has left, and onEmpty does not approve"), "{printed}");
+    }
+}
