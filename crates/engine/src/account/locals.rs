@@ -205,7 +205,21 @@ pub(super) fn of_holder(
         changed.extend(rests::changed(state, branch, visit.left.max(waived), 0));
     }
     let changed = changed.into_iter().map(|it| it.name);
-    changed.filter(|name| is_of_others(name) && feeds_guard(ctx, visit.element, name)).collect()
+    let counts = |name: &str| {
+        feeds_guard(ctx, visit.element, name) || steers_to_guard(ctx, visit.element, name)
+    };
+    changed.filter(|name| is_of_others(name) && counts(name)).collect()
+}
+
+/// True if a variable has become local ones of a sub-process, which may lead there to a task that guards something
+/// else that is made of it, such as the total of the items.
+fn steers_to_guard(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+    let locals = made_of(ctx.model, element, name);
+    let made = Vec::from_iter(locals.iter().flat_map(|it| ctx.model.made_of(it)));
+    let mut inside =
+        choices::all(ctx).filter(|it| ctx.model.around(*it).skip(1).any(|it| it == element));
+    inside.any(|at| choices::read_at(ctx, at).any(|read| made.iter().any(|it| **it == **read)))
+        && ctx.model.made_of(name).iter().any(|it| it != name && is_guarded_in(ctx, element, it))
 }
 
 /// True if a sub-process maps something else to a variable than a guarded value that was made of it.

@@ -416,3 +416,25 @@ fn the_next_instalment_is_no_change_of_the_last() {
     family.caller("complete g user=cfo; complete-job pay");
     assert_eq!((family.state(), value(&family, "paid")), ("completed e".into(), "1100".into()));
 }
+
+#[test]
+fn a_raised_item_comes_to_the_guard_of_the_total() {
+    let text = "<extensionElements><form:fields xmlns:form=\"https://quorate.dev/form\">\
+        <form:field name=\"items\" type=\"table\"><form:field name=\"price\" type=\"number\"/></form:field>\
+        <form:field name=\"amount\" type=\"number\" calculate=\"= sum(items.price)\"/>\
+        </form:fields></extensionElements>
+        start s -> c\nsub c -> b {
+        <multiInstanceLoopCharacteristics camunda:collection=\"${items}\" camunda:elementVariable=\"item\"/>
+        start cs -> x\nxor x -> g [= item.price > 100], ce default
+        user g who=cfo +guarded=amount -> ce\nend ce\n}\nuser b who=bob -> pay\njob pay -> e\nend e";
+    for (price, wanted) in [(7000, "g"), (8, "pay")] {
+        let mut family = Family::of(text, IDLE);
+        family.caller(r#"start by=ines $items=[{"price":5},{"price":7}]"#);
+        family
+            .caller(&format!(r#"complete b user=bob $items=[{{"price":5}},{{"price":{price}}}]"#));
+        if family.state() == "b" {
+            family.caller("complete b user=bob");
+        }
+        assert_eq!(family.state(), wanted);
+    }
+}
