@@ -332,3 +332,18 @@ fn a_line_back_to_the_fork_keeps_a_reject_off_the_way_of_an_approval() {
     let lines = "or x -> mend [= decision = \"reject\"], pay [= amount > 0]";
     assert_eq!(after("", lines, ["reject", "approve"]), "mend");
 }
+
+#[test]
+fn a_task_without_rules_leaves_the_variable_that_a_call_has_set() {
+    let behind = "xor x -> off [= decision = \"auto\"], up default\nuser up assignee=cfo -> off\nend off outcome=off";
+    for before in [
+        "start s -> c\nCALL\nflow c -> b\nuser b assignee=bob -> x",
+        "start s -> f\nand f -> c, b\nCALL\nflow c -> j\nuser b assignee=bob -> j\nand j -> x",
+    ] {
+        let mut family =
+            Family::start(&format!("{before}\n{behind}"), "start s -> z\njob z -> e\nend e");
+        family.child("complete-job z $decision=\"auto\"");
+        family.caller("complete b user=bob");
+        assert_eq!(family.state(), "completed off", "{before}");
+    }
+}

@@ -33,6 +33,7 @@ pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId) -> Option<Value> {
     let (said, of_tasks) =
         (last_words(ctx, branch, usize::MAX), decision_after(ctx, branch, usize::MAX));
     let word = match &said[..] {
+        [] => return None,
         _ if !has_call(ctx, &said) => variable.as_ref().and(of_tasks)?,
         // A call that has handed back no word does not overrule one.
         [(_, word)] if variable.is_none() && words::is_yes(word) => {
@@ -88,7 +89,10 @@ fn last_within(ctx: &Ctx<'_>, path: &[Visit], depth: usize) -> Vec<Said> {
         if !inside.is_empty() {
             return inside;
         }
-        let own = visit.done.as_ref().map(|_| word_at(visit).to_owned());
+        // Without rules and a word, a task leaves the variable as it is.
+        let has_rules = matches!(&ctx.element(visit.element).kind, ElementKind::UserTask(it) if it.approval.is_some());
+        let own = visit.done.as_ref().filter(|it| has_rules || it.decision.is_some());
+        let own = own.map(|_| word_at(visit).to_owned());
         Vec::from_iter(own.or_else(|| word_of_call(ctx, visit)).map(|it| (visit.element, it)))
     };
     path.iter().rev().map(at).find(|it| !it.is_empty()).unwrap_or_default()
