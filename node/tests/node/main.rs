@@ -247,8 +247,6 @@ fn large_file(key: &str) -> (String, Vec<u8>) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_could_not_be_read_back_is_refused_and_every_node_goes_on() {
     let mut cluster = Cluster::new(3);
-    // A busy machine needs long for these files.
-    cluster.limits.request_timeout_ms = 120_000;
     cluster.start_all().await;
     let resources: Vec<(String, Vec<u8>)> =
         (0..5).map(|number| large_file(&format!("large-{number}"))).collect();

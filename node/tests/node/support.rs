@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use actors::request::Ask;
 use cluster::config::{
-    Addresses, ClusterConfig, Config, LimitsConfig, ListenConfig, NodeConfig, PeerConfig,
-    RaftConfig,
+    Addresses, ClusterConfig, Config, ListenConfig, NodeConfig, PeerConfig, RaftConfig,
 };
 use cluster::exit_error::Coded;
 use node::server::{Listeners, Server, ServerHandle};
@@ -27,7 +26,6 @@ pub(crate) struct Cluster {
     nodes: Vec<Option<ServerHandle>>,
     /// Timing and snapshots of every node.
     pub(crate) raft: RaftConfig,
-    pub(crate) limits: LimitsConfig,
 }
 
 fn any_port() -> Addresses {
@@ -55,7 +53,6 @@ impl Cluster {
             _reserved: reserved,
             nodes: (0..nodes).map(|_| None).collect(),
             raft: RaftConfig::default(),
-            limits: LimitsConfig::default(),
         }
     }
 
@@ -89,7 +86,6 @@ impl Cluster {
                 proxies: Vec::new(),
             },
             raft: self.raft.clone(),
-            limits: self.limits.clone(),
             ..Config::default()
         }
     }
