@@ -129,18 +129,17 @@ fn hands_back<'m>(ctx: &Ctx<'m>, visit: &Visit) -> Option<Handing<'m>> {
 /// None for a copy if nobody has decided in the called instance, and it has not set the variable.
 fn word_of_call(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
     let handing = hands_back(ctx, visit)?;
-    let (said, is_set, mut all) = called::inside(ctx, *visit.called.last()?, |there| {
+    let (said, mut all) = called::inside(ctx, *visit.called.last()?, |there| {
         let said = there.state().decision_of(Instance::ROOT_BRANCH).map(str::to_owned);
-        let is_set = there.state().has_changed_since_start(DECISION)
-            || has_call(there, &last_words(there, Instance::ROOT_BRANCH, usize::MAX));
-        (said, is_set, variables(there))
-    })?;
-    match handing {
-        Handing::Formula(mapping) => {
-            all = evaluate::mappings_over(ctx, &all, std::slice::from_ref(mapping)).ok()?;
-        }
-        Handing::Copy if said.is_none() && !is_set => return None,
-        Handing::Copy => {}
+        // To read both the words and the variables would double the work with each call below.
+        let is_silent = matches!(handing, Handing::Copy)
+            && said.is_none()
+            && !there.state().has_changed_since_start(DECISION)
+            && !has_call(there, &last_words(there, Instance::ROOT_BRANCH, usize::MAX));
+        (!is_silent).then(|| (said, variables(there)))
+    })??;
+    if let Handing::Formula(mapping) = handing {
+        all = evaluate::mappings_over(ctx, &all, std::slice::from_ref(mapping)).ok()?;
     }
     all.get(DECISION).filter(|it| **it != Value::Null).map(Value::to_text).or(said)
 }
