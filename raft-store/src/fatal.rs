@@ -4,7 +4,7 @@
 //! is tried again, because a failed sync may have dropped the pages it failed on.
 
 use std::io;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use crate::error::OpenError;
 
@@ -32,11 +32,13 @@ pub enum Stop {
 pub(crate) struct Fatal {
     hook: FatalHook,
     reason: OnceLock<String>,
+    /// Held while the hook runs. An error that got ahead of it could end the process with another code.
+    stopping: Mutex<()>,
 }
 
 impl Fatal {
     pub(crate) fn new(hook: FatalHook) -> Self {
-        Self { hook, reason: OnceLock::new() }
+        Self { hook, reason: OnceLock::new(), stopping: Mutex::new(()) }
     }
 
     /// Stops the node because a write has failed. Returns the error to answer with.
@@ -51,7 +53,7 @@ impl Fatal {
 
     /// Keeps the reason, and calls the hook the first time.
     fn stop(&self, why: Stop) -> io::Error {
-        let reason = why.to_string();
+        let (reason, _stopping) = (why.to_string(), self.stopping.lock());
         if self.reason.set(reason.clone()).is_ok() {
             tracing::error!(reason, "the node stops");
             (self.hook)(why);
@@ -63,12 +65,41 @@ impl Fatal {
     pub(crate) fn check(&self) -> io::Result<()> {
         match self.reason.get() {
             None => Ok(()),
-            Some(reason) => Err(io::Error::other(format!("the node has stopped: {reason}"))),
+            Some(reason) => {
+                drop(self.stopping.lock());
+                Err(io::Error::other(format!("the node has stopped: {reason}")))
+            }
         }
     }
 
     /// True if the node must stop.
     pub(crate) fn is_raised(&self) -> bool {
-        self.reason.get().is_some()
+        self.check().is_err()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc::channel;
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn nobody_hears_of_a_stop_before_the_hook_has_run() {
+        let (tell, heard) = channel();
+        let of_hook = tell.clone();
+        let fatal = Fatal::new(Arc::new(move |_| {
+            of_hook.send("begun").unwrap();
+            std::thread::sleep(Duration::from_millis(100));
+            of_hook.send("ended").unwrap();
+        }));
+        std::thread::scope(|scope| {
+            scope.spawn(|| fatal.raise("the disk is gone"));
+            assert_eq!(heard.recv(), Ok("begun"));
+            scope.spawn(|| fatal.check().map_err(|_| tell.send("refused")));
+            scope.spawn(|| (fatal.raise("it is still gone"), tell.send("refused")));
+        });
+        assert_eq!(Vec::from_iter(heard.try_iter()), ["ended", "refused", "refused"]);
     }
 }
