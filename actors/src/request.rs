@@ -54,6 +54,7 @@ pub enum Ask {
     /// Deploy files (partition 0 only).
     Deploy {
         /// Files: name and bytes.
+        #[serde(with = "whole_files")]
         resources: Vec<(String, Vec<u8>)>,
         /// Only check the files, and store nothing.
         dry_run: bool,
@@ -67,7 +68,7 @@ pub enum Ask {
     /// Change the directory (partition 0 only).
     Directory(DirectoryAsk),
     /// Deploy the files of a publication that waits, and end it (partition 0 only).
-    PublishDraft(Box<Publishing>, Vec<(String, Vec<u8>)>),
+    PublishDraft(Box<Publishing>, #[serde(with = "whole_files")] Vec<(String, Vec<u8>)>),
     /// Switch a process off or on (partition 0 only).
     Switch {
         /// Definition key.
@@ -83,6 +84,23 @@ pub enum Ask {
     StartAt(usize, Start),
     /// A step in the growth of the cluster. One that comes too late is refused with `VERSION_CONFLICT`.
     Growth(engine::GrowthChange),
+}
+
+/// Encodes each file in one piece. Serde would go through it byte by byte.
+mod whole_files {
+    use serde::{Deserialize as _, Deserializer, Serializer};
+    use serde_bytes::{ByteBuf, Bytes};
+
+    type Files<T = Vec<u8>> = Vec<(String, T)>;
+
+    pub(super) fn serialize<S: Serializer>(files: &Files, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_seq(files.iter().map(|(name, file)| (name, Bytes::new(file))))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Files, D::Error> {
+        let files = Files::<ByteBuf>::deserialize(from)?;
+        Ok(files.into_iter().map(|(name, file)| (name, file.into_vec())).collect())
+    }
 }
 
 /// A publication whose files may be deployed now.

@@ -217,9 +217,29 @@ pub struct Deploy {
     /// When they were deployed.
     pub now: Millis,
     /// Their files, each once, by the digest of its bytes.
+    #[serde(with = "whole_files")]
     pub files: BTreeMap<Digest, Vec<u8>>,
     /// The versions. All or none are stored. Versions that exist already are not changed.
     pub definitions: Vec<DefinitionRow>,
+}
+
+/// Encodes each file in one piece. Serde would go through it byte by byte.
+mod whole_files {
+    use serde::{Deserialize as _, Deserializer, Serializer};
+    use serde_bytes::{ByteBuf, Bytes};
+
+    use super::{BTreeMap, Digest};
+
+    type Files<T = Vec<u8>> = BTreeMap<Digest, T>;
+
+    pub(super) fn serialize<S: Serializer>(files: &Files, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_map(files.iter().map(|(digest, file)| (digest, Bytes::new(file))))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Files, D::Error> {
+        let files = Files::<ByteBuf>::deserialize(from)?;
+        Ok(files.into_iter().map(|(digest, file)| (digest, file.into_vec())).collect())
+    }
 }
 
 /// A stored version of a definition. A file may have many definitions, and is stored once.

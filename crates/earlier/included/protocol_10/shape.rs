@@ -120,6 +120,9 @@ impl Types {
             }
             (Shape::Text, _) => put(new.as_str(), old),
             (Shape::Bytes, Value::Binary(it)) => put(Some(it), old),
+            (Shape::List(item), Value::Binary(it)) if matches!(**item, Shape::U8) => {
+                put(Some(it), old)
+            }
             (Shape::Option(_), Value::Nil) => put(Some(false), old),
             (Shape::Option(shape), _) => {
                 put(Some(true), old)?;

@@ -15,7 +15,7 @@ use raft_store::{Formats, Release, decode, encode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use self::shapes::Shapes;
+use self::shapes::{Shapes, as_encoded};
 
 fn path(from_root: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(from_root)
@@ -25,7 +25,7 @@ fn path(from_root: &str) -> PathBuf {
 const TRANSLATED: [&str; 4] = ["ask", "read", "lead", "backup"];
 
 fn lines(file: &Path) -> Vec<String> {
-    std::fs::read_to_string(file).unwrap().lines().map(str::to_owned).collect()
+    std::fs::read_to_string(file).unwrap().lines().map(as_encoded).collect()
 }
 
 /// Checks that every line of a frozen file is still true.

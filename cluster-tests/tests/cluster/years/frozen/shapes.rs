@@ -21,6 +21,11 @@ const TEXTS: [(&str, &str); 6] = [
     ("YearMonthDuration", "P1Y2M"),
 ];
 
+/// Bincode writes a list of `u8` as it writes bytes, so a shape does not tell them apart.
+pub(super) fn as_encoded(shape: &str) -> String {
+    shape.replace("list(u8)", "bytes")
+}
+
 /// An encoded value.
 pub(super) struct Sample {
     /// The name of its type.
@@ -88,7 +93,7 @@ impl Shapes {
         let first = self.parts.len();
         let value = make(self)?;
         let parts = self.parts_from(first, names);
-        self.parts.push(format!("{kind}({parts})"));
+        self.parts.push(as_encoded(&format!("{kind}({parts})")));
         Ok(value)
     }
 
