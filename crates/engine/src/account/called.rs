@@ -260,7 +260,7 @@ fn is_rejected(ctx: &Ctx<'_>) -> bool {
 }
 
 /// True if an instance has a refusal that stands, or a task that can only be refused any more.
-pub(super) fn refuses(ctx: &Ctx<'_>) -> bool {
+pub(crate) fn refuses(ctx: &Ctx<'_>) -> bool {
     let state = ctx.state();
     let tasks = state.activities().having(Measure::Tasks);
     let mut tasks = tasks.filter(|(_, it)| ctx.model.is_main(it.element));

@@ -79,7 +79,7 @@ pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool 
 }
 
 /// The weight of a word that a call has handed back.
-pub(super) fn of_call(ctx: &Ctx<'_>, call: ElementIndex, word: &str) -> Weight {
+pub(crate) fn of_call(ctx: &Ctx<'_>, call: ElementIndex, word: &str) -> Weight {
     if words::is_yes(word) { Weight::Plain } else { behind(ctx, call, word, true) }
 }
 

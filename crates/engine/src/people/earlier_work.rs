@@ -131,20 +131,26 @@ pub(crate) fn is_submission(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     }
 }
 
-/// Manual nodes on the way to a branch: on its active path with everything inside, and on the paths
-/// of the branches that wait for it. The newest decision comes first.
-pub(super) fn passed(state: &Instance, branch: LocalId) -> Vec<Passed<'_>> {
+/// The visits on the way to a branch, from the last one back: on its active path with everything inside, and on
+/// the paths of the branches that wait for it.
+pub(super) fn on_the_way(state: &Instance, branch: LocalId) -> Vec<&Visit> {
     let mut found = Vec::new();
     let (mut next, mut inside) = (Some(branch), BTreeSet::new());
     while let Some(branch) = next {
-        for spot in visits_left(state, branch, 0, &inside) {
-            let visit = spot.visit(state);
-            found.extend(visit.done.as_deref().map(|done| Passed { visit, done }));
-        }
+        found.extend(visits_left(state, branch, 0, &inside).into_iter().map(|it| it.visit(state)));
         let region = state.branch(branch).region;
         inside = BTreeSet::from([region]);
         next = state.region(region).parent;
     }
+    found
+}
+
+/// The manual nodes among those. The newest decision comes first.
+pub(super) fn passed(state: &Instance, branch: LocalId) -> Vec<Passed<'_>> {
+    let way = on_the_way(state, branch).into_iter();
+    let mut found = Vec::from_iter(
+        way.filter_map(|visit| Some(Passed { visit, done: visit.done.as_deref()? })),
+    );
     // Parallel branches have no order on the path.
     found.sort_by_key(|passed| std::cmp::Reverse(passed.done.revision));
     found

@@ -3,7 +3,7 @@
 use bpmn::{Approval, Mode, OnSelf, ParticipantPart, Threshold};
 
 use super::gaps::Gap;
-use super::named_people::Named;
+use super::named_people::{self, Named};
 use super::{CantFind, Desk, UnitSpec, leaders, reasons};
 use crate::event::{Automatic, IncidentCode};
 
@@ -11,15 +11,15 @@ use crate::event::{Automatic, IncidentCode};
 const WHOLE: usize = 10_000;
 
 /// Applies the rule. If a superior should decide but the initiator has none, the initiator is left
-/// out. If nobody else takes part, the rules for an empty task follow.
+/// out. A superior who has left or is unknown is missing, like any other participant.
 pub(super) fn apply(
     desk: &Desk<'_, '_>,
     rules: &Approval,
-    named: &mut Named,
-) -> Result<(), CantFind> {
-    let Some(initiator) = desk.ctx.state().initiator() else { return Ok(()) };
+    mut named: Named,
+) -> Result<Named, CantFind> {
+    let Some(initiator) = desk.ctx.state().initiator() else { return Ok(named) };
     if rules.on_self == OnSelf::Approve {
-        return Ok(());
+        return Ok(named);
     }
     let is_own = |unit: &UnitSpec| unit.person() == Some(initiator);
     for unit in &mut named.units {
@@ -30,12 +30,14 @@ pub(super) fn apply(
             unit.users.retain(|user| user != initiator);
         }
     }
-    let Some(own) = named.units.iter().find(|unit| is_own(unit)) else { return Ok(()) };
-    let is_skipped = rules.on_self == OnSelf::Skip;
-    let instead = if is_skipped && would_decide_for_others(rules, named, own) {
+    let Some(at) = named.units.iter().position(is_own) else { return Ok(named) };
+    let (own, is_skipped) = (named.units[at].clone(), rules.on_self == OnSelf::Skip);
+    let mut is_lost = false;
+    let instead = if is_skipped && would_decide_for_others(rules, &named, &own) {
         Vec::new()
     } else if !is_skipped || desk.needs_signature() {
         let superior = leaders::instead_of(desk, rules, initiator);
+        is_lost = superior.users.is_empty() && superior.gaps.iter().any(Gap::forbids_pass);
         named.add_gaps(superior.gaps);
         named.replaced.push((initiator.to_owned(), superior.users.first().cloned()));
         superior.users
@@ -51,12 +53,15 @@ pub(super) fn apply(
     } else {
         let own = named.units.iter_mut().filter(|unit| is_own(unit));
         own.for_each(|unit| unit.approved = Some(Automatic::Initiator));
-        return Ok(());
+        return Ok(named);
     };
     named.units.retain(|unit| !is_own(unit) || !instead.is_empty());
+    if is_lost {
+        return named_people::without(desk, rules, named, (at, &own));
+    }
     let own = named.units.iter_mut().filter(|unit| is_own(unit));
     own.for_each(|unit| unit.users.clone_from(&instead));
-    Ok(())
+    Ok(named)
 }
 
 /// True for a unit of groups in which the directory has nobody but this person.

@@ -9,6 +9,7 @@ mod nobody_left;
 mod initiator_rule;
 mod earlier_work;
 mod repeated;
+mod said_since;
 mod resolver;
 pub(crate) mod listener;
 mod eligibility;
@@ -176,7 +177,7 @@ pub(crate) fn participants(
     let is_initiator = |user: &String| Some(user.as_str()) == ctx.state().initiator();
     let has_spared_initiator = rules.on_self != OnSelf::Approve
         && named.units.iter().flat_map(|it| &it.users).any(is_initiator);
-    initiator_rule::apply(&desk, rules, &mut named)?;
+    named = initiator_rule::apply(&desk, rules, named)?;
     named.units = one_unit_each(named.units);
     for (_, heir) in named.replaced.iter().filter(|it| vote::has_veto(rules, &it.0)) {
         let own =

@@ -56,8 +56,9 @@ impl Named {
 }
 
 /// A participant who is not found, and without whom the others do not simply decide.
-struct Lack<'r> {
-    participant: &'r Participant,
+struct Lack {
+    weight: u32,
+    part: ParticipantPart,
     /// Index that its units would have.
     at: usize,
     /// True if the task would pass more easily without it.
@@ -72,8 +73,7 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
         };
         return candidates(desk, &super::listener::with_named(desk.ctx, desk.branch, task));
     }
-    let has_lead = rules.participants.iter().any(|it| it.part == ParticipantPart::Lead);
-    let all_count = !has_lead && gaps::counts_everybody(rules);
+    let all_count = all_voters_count(rules);
     let (mut named, mut lacks, mut lost_lead) = (Named::default(), Vec::new(), None);
     for participant in &rules.participants {
         let counts = all_count && participant.part == ParticipantPart::Voter;
@@ -81,16 +81,16 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
         if !counts || participant.as_one {
             found.users.retain(|user| desk.directory.is_active(user));
         }
-        let at = named.units.len();
+        let (weight, part, at) = (participant.weight, participant.part, named.units.len());
         let is_short = found.has(GapKind::Lost) || found.has(GapKind::Empty);
         let is_gone = found.is_nobody() && (is_short || found.has(GapKind::Left));
         if counts && (is_gone || (is_short && !participant.as_one)) {
-            lacks.push(Lack { participant, at, is_owed: true });
+            lacks.push(Lack { weight, part, at, is_owed: true });
         } else if is_gone && is_short && names_groups_or_users(&participant.who) {
-            lacks.push(Lack { participant, at, is_owed: false });
+            lacks.push(Lack { weight, part, at, is_owed: false });
         }
         if is_gone && participant.part == ParticipantPart::Lead {
-            lost_lead.get_or_insert(Lack { participant, at, is_owed: true });
+            lost_lead.get_or_insert(Lack { weight, part, at, is_owed: true });
         }
         named.gaps.append(&mut found.gaps);
         named.replaced.append(&mut found.replaced);
@@ -99,10 +99,28 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
     if named.units.iter().all(|unit| unit.part != ParticipantPart::Lead) {
         lacks.extend(lost_lead);
     }
-    if lacks.is_empty() || named.units.iter().all(|unit| unit.is_vacant(&desk.directory)) {
-        return Ok(named);
-    }
     make_up(desk, rules, named, &lacks)
+}
+
+fn all_voters_count(rules: &Approval) -> bool {
+    gaps::counts_everybody(rules)
+        && rules.participants.iter().all(|it| it.part != ParticipantPart::Lead)
+}
+
+/// Goes on without the unit that had an index, whose person can't be found.
+pub(super) fn without(
+    desk: &Desk<'_, '_>,
+    rules: &Approval,
+    named: Named,
+    (at, lost): (usize, &UnitSpec),
+) -> Result<Named, CantFind> {
+    let UnitSpec { weight, part, .. } = *lost;
+    let is_owed = match part {
+        ParticipantPart::Voter => all_voters_count(rules),
+        ParticipantPart::Lead => named.units.iter().all(|it| it.part != part),
+        ParticipantPart::Assist => false,
+    };
+    make_up(desk, rules, named, is_owed.then_some(Lack { weight, part, at, is_owed }).as_slice())
 }
 
 fn names_groups_or_users(who: &Who) -> bool {
@@ -118,19 +136,19 @@ fn make_up(
     desk: &Desk<'_, '_>,
     rules: &Approval,
     mut named: Named,
-    lacks: &[Lack<'_>],
+    lacks: &[Lack],
 ) -> Result<Named, CantFind> {
+    if lacks.is_empty() || named.units.iter().all(|unit| unit.is_vacant(&desk.directory)) {
+        return Ok(named);
+    }
     let owed = lacks.iter().find(|lack| lack.is_owed);
     for fallback in rules.on_empty.iter().take_while(|it| **it != OnEmpty::Incident) {
-        let Some(Lack { participant, at, .. }) = owed else { return Ok(named) };
+        let Some(&Lack { weight, part, at, .. }) = owed else { return Ok(named) };
         if *fallback == OnEmpty::Pass && !named.gaps.iter().any(Gap::forbids_pass) {
             return Ok(named);
         }
         if let Some((word, found)) = nobody_left::stand_ins(desk, rules, fallback, &mut named) {
-            let (weight, part) = (participant.weight, participant.part);
-            named
-                .units
-                .splice(*at..*at, found.into_iter().map(|it| UnitSpec { weight, part, ..it }));
+            named.units.splice(at..at, found.into_iter().map(|it| UnitSpec { weight, part, ..it }));
             return Ok(Named { fallback: Some(word), ..named });
         }
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bpmn::{Approval, Dedupe, ElementIndex, ElementKind, FieldAccess};
 
 use super::earlier_work::{self, Passed};
-use super::{Desk, UnitSpec};
+use super::{Desk, UnitSpec, said_since};
 use crate::account::rests;
 use crate::account::words::EVERY;
 use crate::back::rules_of;
@@ -57,6 +57,9 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
         }
     }?;
     let found_voice = voice(found).filter(|voice| voice.approves)?;
+    if said_since::needs_new_answer(desk, rules.dedupe, person, found_voice.revision) {
+        return None;
+    }
     // A vote counts here even if it did not change the result of its task.
     let has_rejected = state.decisions().iter().any(|it| {
         let is_reject = it.decision.as_deref().is_some_and(crate::is_refusal);

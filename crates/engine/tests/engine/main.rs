@@ -52,6 +52,7 @@ mod lines_and_words;
 mod shared_lines;
 mod joined_words;
 mod withheld;
+mod said_since;
 mod mapped_tasks;
 mod models;
 mod notices;

@@ -488,3 +488,19 @@ fn a_group_in_which_only_the_initiator_remains_does_not_pass() {
         assert!(printed.contains("fay has left, and onEmpty does not approve"), "{printed}");
     }
 }
+
+#[test]
+fn the_vote_of_a_superior_who_is_not_found_is_owed() {
+    let acts = |people: &str| format!("person cfo; person x; {people}; start by=ines");
+    let approved = |people: &str| format!("{}; complete a user=cfo", acts(people));
+    for lost in ["person m", "person ines leader=m; person m off"] {
+        for rules in ["who=ines,cfo +mode=all", "who=ines!lead,cfo"] {
+            says(&last(&format!("{rules} +onSelf=superior"), &acts(lost)), "NO_PARTICIPANT");
+        }
+        let rules = "who=ines,cfo +mode=all +onSelf=superior +onEmpty=users(x)";
+        says(&last(rules, &approved(lost)), "= a");
+        says(&last("who=ines,cfo +onSelf=superior", &approved(lost)), "finished Completed");
+    }
+    let head = approved("person ines");
+    says(&last("who=ines,cfo +mode=all +onSelf=superior", &head), "finished Completed");
+}

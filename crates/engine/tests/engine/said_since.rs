@@ -1,0 +1,74 @@
+//! `dedupe` asks again if something was said that the earlier approval can't have answered.
+
+use crate::one_account::Family;
+
+/// Where the request is after the CFO has approved, and a review has followed. That is a task, and then a call.
+#[track_caller]
+fn comes_to(wanted: &str, review: &str, dedupe: &str, lines: [&str; 2], commands: &str) {
+    let caller = |middle: &str, line: &str| {
+        let lines = if line.is_empty() { "w".into() } else { format!("w [= {line}], pay default") };
+        format!(
+            "start s -> y\nuser y who=cfo -> c\n{middle} -> x\nxor x -> {lines}
+            user w who=cfo +dedupe={dedupe} -> pay\njob pay -> e\nend e"
+        )
+    };
+    let called = format!("start s -> c\nuser c {review} -> e\nend e");
+    for (middle, line) in [format!("user c {review}"), "CALL\nflow c".into()].iter().zip(lines) {
+        let mut family = Family::start(&caller(middle, line), &called);
+        family.caller("complete y user=cfo");
+        family.child(commands);
+        assert_eq!(family.state(), wanted, "{middle}, {dedupe}: {commands}");
+    }
+}
+
+const NO_LINES: [&str; 2] = ["", ""];
+
+#[test]
+fn only_a_new_approval_overrules_a_refusal() {
+    let lines = ["decision = \"reject\"", "calledOutcomeClass = \"rejected\""];
+    for dedupe in ["all", "adjacent", "first_only"] {
+        comes_to("w", "who=cfo", dedupe, lines, "complete c user=cfo decision=reject");
+        comes_to("w", "who=law", dedupe, lines, "complete c user=law decision=reject");
+    }
+}
+
+#[test]
+fn a_word_that_asks_for_a_person_gets_them() {
+    for user in ["cfo", "law"] {
+        let (review, lines) =
+            (format!("who={user} +words=escalate"), ["decision = \"escalate\""; 2]);
+        comes_to("w", &review, "all", lines, &format!("complete c user={user} decision=escalate"));
+    }
+}
+
+#[test]
+fn somebody_who_was_outvoted_is_asked() {
+    let vote = "who=cfo,bob,cy +mode=vote +passAt=2";
+    let acts = |cfo: &str, cy: &str| {
+        format!(
+            "complete c user=cy decision={cy}; complete c user=cfo decision={cfo}; complete c user=bob"
+        )
+    };
+    comes_to("w", vote, "all", NO_LINES, &acts("reject", "approve"));
+    comes_to("pay", vote, "all", NO_LINES, &acts("approve", "reject"));
+}
+
+#[test]
+fn the_approval_of_another_comes_between_two_tasks() {
+    comes_to("w", "who=law", "adjacent", NO_LINES, "complete c user=law");
+    comes_to("pay", "who=law", "all", NO_LINES, "complete c user=law");
+    comes_to("pay", "who=cfo", "adjacent", NO_LINES, "complete c user=cfo");
+}
+
+#[test]
+fn a_refusal_that_is_decided_anew_outdates_nothing() {
+    let process = "start s -> y\nuser y who=cfo +dedupe=all -> c\nuser c who=law -> x
+        xor x -> fix [= decision = \"reject\"], w default\njob fix -> y
+        user w who=cfo +dedupe=all -> pay\njob pay -> e\nend e";
+    let mut family = Family::start(process, "start s -> e\nend e");
+    family.caller("complete y user=cfo; complete c user=law decision=reject");
+    family.caller("activate fix; complete-job fix");
+    assert_eq!(family.state(), "c");
+    family.caller("complete c user=law");
+    assert_eq!(family.state(), "pay");
+}
