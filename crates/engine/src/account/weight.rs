@@ -44,7 +44,7 @@ pub(crate) fn of(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> Weight {
     }
 }
 
-fn is_known(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
+pub(crate) fn is_known(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
     is_refusal(word) || words::are_listed(ctx.model, node).any(|it| it == word)
 }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind, Who};
 
 use crate::approval::is_approval;
-use crate::back::{rules_of, visits_left};
+use crate::back::{Spot, rules_of, visits_left};
 use crate::ctx::Ctx;
 use crate::event::{Automatic, Done, ItemUnit, VotePart};
 use crate::instance::{Carried, Instance, ItemState, Visit};
@@ -15,6 +15,7 @@ use crate::key::LocalId;
 /// An ended visit of a manual node.
 #[derive(Clone, Copy)]
 pub(super) struct Passed<'s> {
+    pub(super) branch: LocalId,
     pub(super) visit: &'s Visit,
     pub(super) done: &'s Done,
 }
@@ -133,11 +134,11 @@ pub(crate) fn is_submission(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
 
 /// The visits on the way to a branch, from the last one back: on its active path with everything inside, and on
 /// the paths of the branches that wait for it.
-pub(super) fn on_the_way(state: &Instance, branch: LocalId) -> Vec<&Visit> {
+pub(super) fn on_the_way(state: &Instance, branch: LocalId) -> Vec<Spot> {
     let mut found = Vec::new();
     let (mut next, mut inside) = (Some(branch), BTreeSet::new());
     while let Some(branch) = next {
-        found.extend(visits_left(state, branch, 0, &inside).into_iter().map(|it| it.visit(state)));
+        found.extend(visits_left(state, branch, 0, &inside));
         let region = state.branch(branch).region;
         inside = BTreeSet::from([region]);
         next = state.region(region).parent;
@@ -147,10 +148,10 @@ pub(super) fn on_the_way(state: &Instance, branch: LocalId) -> Vec<&Visit> {
 
 /// The manual nodes among those. The newest decision comes first.
 pub(super) fn passed(state: &Instance, branch: LocalId) -> Vec<Passed<'_>> {
-    let way = on_the_way(state, branch).into_iter();
-    let mut found = Vec::from_iter(
-        way.filter_map(|visit| Some(Passed { visit, done: visit.done.as_deref()? })),
-    );
+    let way = on_the_way(state, branch).into_iter().map(|it| (it.branch, it.visit(state)));
+    let mut found = Vec::from_iter(way.filter_map(|(branch, visit)| {
+        Some(Passed { branch, visit, done: visit.done.as_deref()? })
+    }));
     // Parallel branches have no order on the path.
     found.sort_by_key(|passed| std::cmp::Reverse(passed.done.revision));
     found

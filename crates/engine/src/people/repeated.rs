@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bpmn::{Approval, Dedupe, ElementIndex, ElementKind, FieldAccess};
+use bpmn::{Approval, Dedupe, ElementIndex, ElementKind, FieldAccess, Mode, Veto};
 
 use super::earlier_work::{self, Passed};
 use super::{Desk, UnitSpec, said_since};
 use crate::account::rests;
 use crate::account::words::EVERY;
+use crate::approval::vote::has_veto;
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -31,12 +32,25 @@ pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec
         return;
     }
     for unit in units.iter_mut().filter(|unit| unit.approved.is_none()) {
-        let Some(person) = unit.person() else { continue };
-        if let Some(found) = standing(desk, rules, person) {
+        if let Some(found) = unit.person().and_then(|person| standing(desk, rules, person)) {
             let (element, visit) = (found.element(), found.visit.number);
             unit.approved = Some(Automatic::Repeated { element, visit });
+        } else if speaks_first(rules, unit) {
+            return;
         }
     }
+}
+
+/// True if a unit could stop a sequential task that the approvals behind it could pass.
+fn speaks_first(rules: &Approval, unit: &UnitSpec) -> bool {
+    let may_have_veto = match rules.veto {
+        Veto::Nobody => false,
+        Veto::Everybody => true,
+        Veto::Users(_) => unit.inherits_veto || unit.person().is_none_or(|it| has_veto(rules, it)),
+    };
+    rules.sequential
+        && rules.mode != Mode::All
+        && (may_have_veto || matches!(rules.mode, Mode::Vote { reject_at: Some(_), .. }))
 }
 
 /// The earlier approval of a person that counts by the rules. This is the person's newest decision
@@ -57,7 +71,12 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
         }
     }?;
     let found_voice = voice(found).filter(|voice| voice.approves)?;
-    if said_since::needs_new_answer(desk, rules.dedupe, person, found_voice.revision) {
+    if said_since::needs_new_answer(
+        desk,
+        rules.dedupe,
+        person,
+        (found.branch, found_voice.revision),
+    ) {
         return None;
     }
     // A vote counts here even if it did not change the result of its task.

@@ -60,15 +60,59 @@ fn the_approval_of_another_comes_between_two_tasks() {
     comes_to("pay", "who=cfo", "adjacent", NO_LINES, "complete c user=cfo");
 }
 
+/// Where a request without calls is after these commands.
+fn after(process: &str, commands: &str) -> String {
+    let mut family =
+        Family::start(&format!("{process}\njob pay -> e\nend e"), "start s -> e\nend e");
+    family.caller(commands);
+    family.state()
+}
+
+#[test]
+fn an_approval_beside_a_refusal_is_no_answer_to_it() {
+    let process =
+        "start s -> f\nand f -> a, b\nuser a who=ann -> j\nuser b who=bob -> j\nand j -> x
+        xor x -> d [= decisions.b = \"reject\"], pay default
+        user d who=ann +dedupe=all -> again\nuser again who=ann +dedupe=all -> pay";
+    let (ann, bob) = ("complete a user=ann", "complete b user=bob decision=reject");
+    for commands in [format!("{ann}; {bob}"), format!("{bob}; {ann}")] {
+        assert_eq!(after(process, &commands), "d");
+        assert_eq!(after(process, &format!("{commands}; complete d user=ann")), "pay");
+    }
+}
+
+#[test]
+fn an_earlier_approval_does_not_replace_a_word_on_its_way_to_a_line() {
+    let process = "start s -> a\nuser a who=ann -> b\nuser b who=bob +words=escalate -> d
+        user d who=ann +dedupe=all -> x\nxor x -> g [= decision = \"escalate\"], pay default
+        user g who=ceo -> pay";
+    assert_eq!(after(process, "complete a user=ann; complete b user=bob decision=escalate"), "d");
+    assert_eq!(after(process, "complete a user=ann; complete b user=bob"), "pay");
+}
+
+#[test]
+fn whoever_can_stop_a_sequence_gets_their_turn() {
+    for (rules, wanted) in [
+        ("who=cy,ann,bob +veto=cy", "d"),
+        ("who=cy,ann,bob +rejectAt=1", "d"),
+        ("who=ann,bob,cy +veto=cy", "pay"),
+        ("who=cy,ann,bob", "pay"),
+    ] {
+        let process = format!(
+            "start s -> a\nuser a who=ann,bob +mode=all -> d
+            user d {rules} +mode=vote +passAt=2 +order=sequential +dedupe=all -> pay"
+        );
+        assert_eq!(after(&process, "complete a user=ann; complete a user=bob"), wanted, "{rules}");
+    }
+}
+
 #[test]
 fn a_refusal_that_is_decided_anew_outdates_nothing() {
     let process = "start s -> y\nuser y who=cfo +dedupe=all -> c\nuser c who=law -> x
         xor x -> fix [= decision = \"reject\"], w default\njob fix -> y
-        user w who=cfo +dedupe=all -> pay\njob pay -> e\nend e";
-    let mut family = Family::start(process, "start s -> e\nend e");
-    family.caller("complete y user=cfo; complete c user=law decision=reject");
-    family.caller("activate fix; complete-job fix");
-    assert_eq!(family.state(), "c");
-    family.caller("complete c user=law");
-    assert_eq!(family.state(), "pay");
+        user w who=cfo +dedupe=all -> pay";
+    let round =
+        "complete y user=cfo; complete c user=law decision=reject; activate fix; complete-job fix";
+    assert_eq!(after(process, round), "c");
+    assert_eq!(after(process, &format!("{round}; complete c user=law")), "pay");
 }
