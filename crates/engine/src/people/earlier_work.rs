@@ -103,12 +103,12 @@ impl<'s> Passed<'s> {
     }
 }
 
-/// The earlier approval, if that is why nobody was asked. None if nobody decided at all.
+/// The earlier approval, if that is why nobody was asked. None if another rule has spoken for the person.
 fn repeated(why: Option<&Automatic>) -> Option<Option<(ElementIndex, u32)>> {
     match why {
         Some(Automatic::Repeated { element, visit }) => Some(Some((*element, *visit))),
-        Some(Automatic::Initiator) => None,
-        _ => Some(None),
+        Some(_) => None,
+        None => Some(None),
     }
 }
 

@@ -91,6 +91,21 @@ fn an_earlier_approval_does_not_replace_a_word_on_its_way_to_a_line() {
 }
 
 #[test]
+fn a_deadline_that_passed_a_turn_is_no_approval_of_that_person() {
+    let process = |dedupe: &str| {
+        format!(
+            "start s -> a\nuser a who=ann,bob +mode=all +order=sequential deadline=PT1H/pass -> b
+            user b who=ann +dedupe={dedupe} -> pay"
+        )
+    };
+    for process in ["adjacent", "all"].map(process) {
+        assert_eq!(after(&process, "wait 3600000; complete a user=bob"), "b");
+        assert_eq!(after(&process, "wait 3600000; wait 3600000"), "b");
+        assert_eq!(after(&process, "complete a user=ann; wait 3600000"), "pay");
+    }
+}
+
+#[test]
 fn whoever_can_stop_a_sequence_gets_their_turn() {
     for (rules, wanted) in [
         ("who=cy,ann,bob +veto=cy", "d"),
