@@ -1,6 +1,6 @@
 //! What an earlier approval can't have answered, here or in called processes: what was said after it, or beside it.
 
-use bpmn::{Dedupe, ElementIndex};
+use bpmn::Dedupe;
 
 use super::{Desk, earlier_work};
 use crate::account::weight::{self, Weight};
@@ -30,49 +30,58 @@ pub(super) fn needs_new_answer(
     way.iter().any(|spot| {
         let visit = spot.visit(state);
         let is_later = visit.done.as_ref().map_or(visit.gave, |it| it.revision) > approved_at;
-        let leads_to = |branch: LocalId| earlier_work::on_the_way(state, branch).contains(spot);
-        let is_next_round = |other: &Spot| {
-            let again = other.visit(state);
-            again.element == visit.element && again.number > visit.number && leads_to(other.branch)
-        };
-        let would_overrule = || {
-            can_approve(ctx.model.definition(), Point::In(desk.element), Some(visit.element))
-                && !way.iter().any(is_next_round)
-        };
+        let would_overrule =
+            || can_approve(ctx.model.definition(), Point::In(desk.element), Some(visit.element));
         (is_later && in_calls(ctx, visit, &comes_between))
-            || (objects(ctx, visit) && (is_later || !leads_to(branch)) && would_overrule())
+            || (objects(ctx, &way, *spot)
+                && (is_later || !leads_to(state, *spot, branch))
+                && would_overrule())
     })
 }
 
-/// True if a task or a call has ended with a refusal, or with another word that the file has a use for.
-fn objects(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+fn leads_to(state: &Instance, spot: Spot, branch: LocalId) -> bool {
+    earlier_work::on_the_way(state, branch).contains(&spot)
+}
+
+/// True if a task or a call has ended with a refusal, or with another word that the file has a use for, and has had
+/// no further round on this way.
+fn objects(ctx: &Ctx<'_>, way: &[Spot], spot: Spot) -> bool {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let is_objection = |word: &str| {
+        !is_yes(word)
+            && (weight::is_known(ctx, visit.element, word)
+                || weight::of(ctx, visit.element, word) != Weight::Plain)
+    };
     let objects_there = |there: &Ctx<'_>| {
-        let means_more = |word: &str| {
-            let decisions = there.state().decisions().iter();
-            let mut said = decisions.filter(|it| it.decision.as_deref() == Some(word));
-            said.any(|it| is_objection(there, it.element, word))
-                || weight::of_call(ctx, visit.element, word) != Weight::Plain
-        };
+        let way = earlier_work::on_the_way(there.state(), Instance::ROOT_BRANCH);
+        let handed_back = there.state().decision_of(Instance::ROOT_BRANCH);
         called::refuses(there)
-            || there.state().decision_of(Instance::ROOT_BRANCH).is_some_and(means_more)
+            || handed_back
+                .is_some_and(|it| weight::of_call(ctx, visit.element, it) != Weight::Plain)
+            || way.iter().any(|it| objects(there, &way, *it))
+    };
+    let is_next_round = |other: &Spot| {
+        let again = other.visit(state);
+        again.element == visit.element
+            && again.number > visit.number
+            && leads_to(state, spot, other.branch)
     };
     let word = visit.done.as_ref().and_then(|it| it.decision.as_deref());
-    word.is_some_and(|it| is_objection(ctx, visit.element, it))
-        || in_calls(ctx, visit, &objects_there)
+    (word.is_some_and(is_objection) || in_call(ctx, visit, &objects_there))
+        && !way.iter().any(is_next_round)
 }
 
-fn is_objection(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
-    !is_yes(word)
-        && (weight::is_known(ctx, node, word) || weight::of(ctx, node, word) != Weight::Plain)
-}
-
-/// True if this holds for an instance that a visit has called, or for one below that, or if nobody can tell.
+/// True if this holds for an instance that a visit has called, or for one below that.
 fn in_calls(ctx: &Ctx<'_>, visit: &Visit, holds: &dyn Fn(&Ctx<'_>) -> bool) -> bool {
-    let broken_off = ctx.state().account().broken_off(visit).map(|it| it.child);
-    let holds_there = |there: &Ctx<'_>| {
+    in_call(ctx, visit, &|there| {
         let mut visits = there.state().visits_that_stand().into_iter();
         holds(there) || visits.any(|(_, it)| in_calls(there, it, holds))
-    };
+    })
+}
+
+/// True if this holds for an instance that a visit has called, or if that is gone.
+fn in_call(ctx: &Ctx<'_>, visit: &Visit, holds: &dyn Fn(&Ctx<'_>) -> bool) -> bool {
+    let broken_off = ctx.state().account().broken_off(visit).map(|it| it.child);
     let mut children = visit.called.iter().copied().chain(broken_off);
-    children.any(|child| called::inside(ctx, child, holds_there).unwrap_or(true))
+    children.any(|child| called::inside(ctx, child, holds).unwrap_or(true))
 }

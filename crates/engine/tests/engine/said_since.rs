@@ -33,6 +33,25 @@ fn only_a_new_approval_overrules_a_refusal() {
 }
 
 #[test]
+fn a_refusal_counts_even_if_no_line_reads_it() {
+    let review = "who=law +onReject=line deadline=PT1H/reject";
+    for commands in ["complete c user=law decision=reject", "wait 3600000"] {
+        comes_to("w", review, "all", NO_LINES, commands);
+    }
+    let caller = "start s -> y\nuser y who=cfo -> c\nCALL\nflow c -> w
+        user w who=cfo +dedupe=all -> pay\njob pay -> e\nend e";
+    let overruled = "start s -> a\nuser a who=law +onReject=line -> b\nuser b who=bob -> e\nend e";
+    let again = "start s -> a\nuser a who=law -> x\nxor x -> b [= decision = \"reject\"], e default
+        user b who=bob -> a\nend e";
+    for (called, last, wanted) in [(overruled, "", "w"), (again, "; complete a user=law", "pay")] {
+        let mut family = Family::start(caller, called);
+        family.caller("complete y user=cfo");
+        family.child(&format!("complete a user=law decision=reject; complete b user=bob{last}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
 fn a_word_that_asks_for_a_person_gets_them() {
     for user in ["cfo", "law"] {
         let (review, lines) =
