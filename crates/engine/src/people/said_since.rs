@@ -32,7 +32,7 @@ pub(super) fn needs_new_answer(
         let is_later = visit.done.as_ref().map_or(visit.gave, |it| it.revision) > approved_at;
         let would_overrule =
             || can_approve(ctx.model.definition(), Point::In(desk.element), Some(visit.element));
-        (is_later && in_calls(ctx, visit, &comes_between))
+        (is_later && at_any_depth(ctx, visit, &comes_between))
             || (objects(ctx, &way, *spot)
                 && (is_later || !leads_to(state, *spot, branch))
                 && would_overrule())
@@ -72,10 +72,10 @@ fn objects(ctx: &Ctx<'_>, way: &[Spot], spot: Spot) -> bool {
 }
 
 /// True if this holds for an instance that a visit has called, or for one below that.
-fn in_calls(ctx: &Ctx<'_>, visit: &Visit, holds: &dyn Fn(&Ctx<'_>) -> bool) -> bool {
+fn at_any_depth(ctx: &Ctx<'_>, visit: &Visit, holds: &dyn Fn(&Ctx<'_>) -> bool) -> bool {
     in_call(ctx, visit, &|there| {
         let mut visits = there.state().visits_that_stand().into_iter();
-        holds(there) || visits.any(|(_, it)| in_calls(there, it, holds))
+        holds(there) || visits.any(|(_, it)| at_any_depth(there, it, holds))
     })
 }
 
