@@ -130,7 +130,7 @@ xml::rules! {
     PARTICIPANT_KIND_INVALID Error "participant-kind-invalid" "A participant or receiver of a copy is not named in exactly one way."
     PARTICIPANTS_MISSING Error "participants-missing" "A task counts the votes of participants, and names none who votes."
     FIELD_INVALID Error "field-invalid" "A field of a form has no name, no access, an access that it cannot have, or two of them."
-    WEIGHT_IGNORED Notice "weight-ignored" "A participant of a vote has a weight, and its thresholds count people."
+    WEIGHT_IGNORED Notice "weight-ignored" "A participant has a weight, and the task counts people."
     LIST_UNCLEAR Notice "list-unclear" "A list has a Chinese separator or a semicolon, and would be wrong or ambiguous if it were split there."
     PAUSE_WITHOUT_RETRIES Notice "pause-without-retries" "A handler has a pause between its attempts, and makes only one."
     REWORK_NOT_BACK Error "rework-not-back" "A flow is marked as rework, but leads to a node that no token can have passed."

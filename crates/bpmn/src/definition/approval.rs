@@ -364,6 +364,27 @@ pub enum Who {
     Resolver(String),
 }
 
+impl Who {
+    /// The people, groups, roles, posts or departments that it lists.
+    #[must_use]
+    pub fn texts(&self) -> &[Text] {
+        match self {
+            Self::Users(texts)
+            | Self::Groups(texts)
+            | Self::Roles(texts)
+            | Self::Posts(texts)
+            | Self::Departments(texts)
+            | Self::LeadersOfDepartments(texts) => texts,
+            Self::Leader { .. }
+            | Self::LeadersUpTo { .. }
+            | Self::DepartmentHeads { .. }
+            | Self::Initiator
+            | Self::Handler(_)
+            | Self::Resolver(_) => &[],
+        }
+    }
+}
+
 /// What happens if a task has no participant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum OnEmpty {

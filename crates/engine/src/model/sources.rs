@@ -512,15 +512,9 @@ impl<'a> Found<'a> {
     }
 
     fn who(&mut self, who: &'a Who) {
-        match who {
-            Who::Users(texts)
-            | Who::Groups(texts)
-            | Who::Roles(texts)
-            | Who::Posts(texts)
-            | Who::Departments(texts)
-            | Who::LeadersOfDepartments(texts) => texts.iter().for_each(|text| self.text(text)),
-            Who::Leader { of, .. } | Who::LeadersUpTo { of, .. } => self.texts(of),
-            Who::DepartmentHeads { .. } | Who::Initiator | Who::Handler(_) | Who::Resolver(_) => {}
+        who.texts().iter().for_each(|text| self.text(text));
+        if let Who::Leader { of, .. } | Who::LeadersUpTo { of, .. } = who {
+            self.texts(of);
         }
     }
 

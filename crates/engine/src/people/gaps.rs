@@ -32,7 +32,7 @@ pub(super) enum GapKind {
     Lost,
     /// A variable is not set, or a group has no members.
     Empty,
-    /// Nothing is owed: the next leader decides, or there is no leader so far up.
+    /// Nothing is owed: the next leader decides, there is no leader so far up, or nobody had a task.
     Settled,
 }
 
@@ -70,7 +70,7 @@ pub(super) fn joined<'w>(mut words: impl Iterator<Item = &'w str>, between: &str
 }
 
 /// The text of the warning about those whom a task misses if it opens now. None if it misses
-/// nobody, or if the directory never had anybody.
+/// nobody.
 pub(crate) fn missing(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -78,9 +78,6 @@ pub(crate) fn missing(
     rules: &Approval,
 ) -> Option<String> {
     let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
-    if desk.directory.is_unknown() && desk.directory.removed.is_empty() {
-        return None;
-    }
     let gaps = named_people::units(&desk, rules).ok()?.gaps;
     (!gaps.is_empty() && !skip_rule::skips(&desk, rules).ok()?).then(|| listed(&gaps))
 }

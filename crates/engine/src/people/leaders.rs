@@ -21,7 +21,7 @@ pub(super) fn at_level(
     let chain = desk.directory.leaders_above(&person);
     match chain.get(levels(level).saturating_sub(1)..).filter(|rest| !rest.is_empty()) {
         Some(rest) => take_first(&desk.directory, rest, &mut found),
-        None => found.gaps.extend(end_of(&desk.directory, &person, &chain)),
+        None => found.gaps.push(end_of(&desk.directory, &person, &chain)),
     }
     Ok(found)
 }
@@ -44,14 +44,14 @@ pub(super) fn up_to(
     for at in 0..level.map_or(usize::MAX, levels).min(to_title) {
         take_first(directory, &chain[at..], &mut found);
     }
+    let end = end_of(directory, &person, &chain);
     let is_reached = chain.iter().any(has_title)
-        || level.map_or(title.is_none(), |it| levels(it) <= chain.len());
-    match chain.last() {
-        None => found.gaps.extend(end_of(directory, &person, &chain)),
-        Some(last) if !is_reached && directory.is_active(last) => {
-            found.gaps.push(Gap::new(GapKind::Settled, format!("{last} has no leader")));
-        }
-        Some(_) => {}
+        || match level {
+            Some(level) => levels(level) <= chain.len(),
+            None => title.is_none() && !chain.is_empty() && !end.forbids_pass(),
+        };
+    if !is_reached && !found.gaps.contains(&end) {
+        found.gaps.push(end);
     }
     Ok(found)
 }
@@ -59,7 +59,7 @@ pub(super) fn up_to(
 /// The leader of each of these departments.
 pub(super) fn of_departments(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Names, CantFind> {
     let (directory, mut found) = (&desk.directory, Names::default());
-    for department in evaluated(desk, texts)?.iter().filter(|_| !directory.is_unknown()) {
+    for department in &evaluated(desk, texts)? {
         let chain = directory.leaders_of_department(department);
         if !directory.departments.contains_key(department) {
             let words = format!("the directory does not know the department {department}");
@@ -76,8 +76,7 @@ pub(super) fn of_departments(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Name
 /// department without a leader has that of the one around it.
 pub(super) fn heads(desk: &Desk<'_, '_>, level: u32, with_lower: bool) -> Result<Names, CantFind> {
     let (directory, mut found) = (&desk.directory, Names::default());
-    let person = subject(desk, None, &mut found)?.filter(|_| !directory.is_unknown());
-    let Some(person) = person else { return Ok(found) };
+    let Some(person) = subject(desk, None, &mut found)? else { return Ok(found) };
     let departments = departments_of(directory, &person);
     let Some(top) = departments.last() else {
         let words = format!("the directory does not know the department of {person}");
@@ -172,7 +171,7 @@ fn subject(
             (initiator, GapKind::Lost, "the instance has no initiator whose leader could decide")
         }
     };
-    if person.is_none() && !desk.directory.is_unknown() {
+    if person.is_none() {
         found.gaps.push(Gap::new(kind, words.to_owned()));
     }
     Ok(person)
@@ -198,7 +197,7 @@ pub(crate) fn next_decides(leaver: &str, next: &str) -> String {
 }
 
 /// Why a chain of leaders is too short. It is complete only if it ends at a person who is there.
-fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Option<Gap> {
+fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
     let last = chain.last().copied().unwrap_or(person);
     let (kind, words) = match directory.people.get(last) {
         _ if !directory.is_active(last) => {
@@ -210,10 +209,9 @@ fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Option<Gap> {
             (GapKind::Lost, format!("the directory does not know {own}, the department of {last}"))
         }
         Some(_) => (GapKind::Settled, format!("{last} has no leader")),
-        None if directory.is_unknown() => return None,
         None => (GapKind::Lost, format!("the directory does not know {last}, nor a leader above")),
     };
-    Some(Gap::new(kind, words))
+    Gap::new(kind, words)
 }
 
 fn levels(level: u32) -> usize {

@@ -246,7 +246,7 @@ pub(super) fn find(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names
 /// Does the same as [`find`], and keeps the people who are named and have left.
 fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind> {
     let mut found = match who {
-        Who::Users(texts) => Names { gaps: unset(desk, texts)?, ..users(evaluated(desk, texts)?) },
+        Who::Users(texts) => users(evaluated(desk, texts)?),
         Who::Groups(texts) if as_one => {
             let (mut groups, mut gaps) = (evaluated(desk, texts)?, Vec::new());
             groups.retain(|group| {
@@ -266,11 +266,16 @@ fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind
         }
         Who::DepartmentHeads { level, with_lower } => leaders::heads(desk, *level, *with_lower)?,
         Who::Initiator => {
-            users(desk.ctx.state().initiator().map(str::to_owned).into_iter().collect())
+            let initiator = desk.ctx.state().initiator().map(str::to_owned);
+            users_or(Vec::from_iter(initiator), GapKind::Empty, "the instance has no initiator")
         }
-        Who::Handler(node) => users(earlier_work::handlers(desk.ctx.state(), desk.branch, *node)),
+        Who::Handler(node) => {
+            let handlers = earlier_work::handlers(desk.ctx.state(), desk.branch, *node);
+            users_or(handlers, GapKind::Settled, "nobody has handled the task of handlerOf")
+        }
         Who::Resolver(name) => users(resolver::answer(desk, name)),
     };
+    found.gaps.append(&mut unset(desk, who.texts())?);
     let mut seen = Vec::new();
     found.users.retain(|user| {
         let is_new = !seen.contains(user);
@@ -288,16 +293,28 @@ fn users(users: Vec<String>) -> Names {
     Names { users, ..Names::default() }
 }
 
+/// These people, or a gap if there are none.
+fn users_or(found: Vec<String>, kind: GapKind, words: &str) -> Names {
+    let gap = found.is_empty().then(|| Gap::new(kind, words.to_owned()));
+    Names { gaps: Vec::from_iter(gap), ..users(found) }
+}
+
 pub(super) fn evaluated(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Vec<String>, CantFind> {
     names_in_order(desk.ctx, desk.branch, texts).map_err(failed)
 }
 
-/// The expressions that give null. They name somebody who is not found; an empty list names nobody.
+/// The expressions that give null or a blank text. They name somebody who is not found; an empty list
+/// names nobody.
 fn unset(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Vec<Gap>, CantFind> {
+    let is_unset = |value: &Value| match value {
+        Value::Null => true,
+        Value::String(names) => bpmn::split_names(names).next().is_none(),
+        _ => false,
+    };
     let mut gaps = Vec::new();
     for text in texts {
         if let Text::Expression(source) = text
-            && value(desk.ctx, desk.branch, source).map_err(failed)? == Value::Null
+            && is_unset(&value(desk.ctx, desk.branch, source).map_err(failed)?)
         {
             gaps.push(Gap::new(GapKind::Empty, format!("`{}` is not set", source.source)));
         }

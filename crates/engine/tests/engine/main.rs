@@ -32,6 +32,7 @@ mod interruptions;
 mod left_behind;
 mod waivers;
 mod owed_people;
+mod not_found;
 mod imported_files;
 mod ended_calls;
 mod late_calls;

@@ -241,12 +241,14 @@ fn check<'a>(context: &mut Context<'a>, (node, spot): At<'a>, rules: &Approval) 
         let hint = "Add participant elements to the approval. Without them, the assignee and candidates are only one participant.";
         context.report(rules::PARTICIPANTS_MISSING, spot, message, hint);
     }
-    if let Mode::Vote { pass_at, reject_at } = rules.mode
-        && rules.participants.iter().any(|it| it.weight != 1)
-        && !reject_at.into_iter().chain([pass_at]).any(|it| matches!(it, Threshold::Weight(_)))
-    {
-        let message = "The weights have no effect, because a number or a percentage counts people.";
-        let hint = "Write a threshold such as passAt=\"weight 30\", or remove the weights.";
+    let is_weighed = matches!(
+        rules.mode,
+        Mode::Vote { pass_at: Threshold::Weight(_), .. }
+            | Mode::Vote { reject_at: Some(Threshold::Weight(_)), .. }
+    );
+    if !is_weighed && rules.participants.iter().any(|it| it.weight != 1) {
+        let message = "The weights have no effect, because the task counts people.";
+        let hint = "Write mode=\"vote\" with a threshold such as passAt=\"weight 30\", or remove the weights.";
         context.report(rules::WEIGHT_IGNORED, spot, message, hint);
     }
     let assists = |it: &crate::definition::Participant| it.part == ParticipantPart::Assist;

@@ -114,18 +114,18 @@ fn vote_rows() -> Vec<(Expected, String)> {
     const THRESHOLD: Expected = &[("threshold-invalid", "x")];
     const ATTRIBUTE: Expected = &[("approval-attribute-not-allowed", "x")];
     let missing: Expected = &[("participants-missing", "x")];
-    let weighted = |at: &str| {
-        approval(&format!("mode='vote' {at}")).replacen("users=", "weight='3' users=", 1)
-    };
+    let weighted = |rules: &str| approval(rules).replacen("users=", "weight='3' users=", 1);
     let mut rows: Vec<_> =
         ["0", "0%", "100.01%", "66.667%", "-1", "two", "weight 0", "weight", "50 %%"]
             .map(|at| (THRESHOLD, approval(&format!("mode='vote' passAt='{at}'"))))
             .into();
     rows.extend([
         (THRESHOLD, approval("mode='vote'")),
-        (&[("weight-ignored", "x")], weighted("passAt='50%'")),
-        (&[], weighted("passAt='weight 3'")),
-        (&[], weighted("passAt='1' rejectAt='weight 3'")),
+        (&[("weight-ignored", "x")], weighted("mode='vote' passAt='50%'")),
+        (&[("weight-ignored", "x")], weighted("mode='all'")),
+        (&[("weight-ignored", "x")], weighted("")),
+        (&[], weighted("mode='vote' passAt='weight 3'")),
+        (&[], weighted("mode='vote' passAt='1' rejectAt='weight 3'")),
         (THRESHOLD, approval("mode='vote' passAt='2' rejectAt='0'")),
         (ATTRIBUTE, approval("passAt='2'")),
         (ATTRIBUTE, approval("mode='all' rejectAt='50%'")),
