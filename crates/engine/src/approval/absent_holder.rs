@@ -81,6 +81,7 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
     let next = next.map(|next| (Opening::of(element, task, item).seat(ctx, &next), next));
     let after = task.with_state(item, ItemState::Closed(ClosedHow::Removed));
     let others_can = vote::has_voice(rules, &after) && vote::can_still_pass(rules, &after);
+    let is_only_lead = vote::counting_part(rules, task) != vote::counting_part(rules, &after);
     let removed = ItemChange::Closed(ClosedHow::Removed);
     let message = match next {
         Some((Ok(seat), next)) => {
@@ -98,11 +99,11 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
             ctx.raise(Some(id), branch, element, IncidentCode::NoParticipant, message);
             return false;
         }
-        Some((Err(Rejection::DuplicateApprover { .. }), next)) => {
+        Some((_, next)) if decides_beside(task, item, &next) => {
             change_item(ctx, item, removed, None);
             people::next_decides(user, &next)
         }
-        _ if is_owed(rules, task, item) => {
+        _ if is_owed(rules, task, item) || is_only_lead => {
             let message = format!("{user} has left; somebody has to decide in that place");
             let assigned = assigned(AssignedHow::Reassigned, vacancy(user), Some(&message));
             change_item(ctx, item, ItemChange::Assigned(assigned), None);
@@ -116,6 +117,13 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
     };
     ctx.warn(PARTICIPANT_MISSING, Some(element), message);
     true
+}
+
+/// True for a person who has the same part in a task as this work item.
+fn decides_beside(task: &Task, item: LocalId, user: &str) -> bool {
+    let part = task.unit_of(item).map(|unit| unit.part);
+    let alike = task.units.iter().filter(|unit| Some(unit.part) == part);
+    alike.flat_map(|unit| &unit.items).any(|id| people::has_part(&task.items[id], user))
 }
 
 /// Makes a work item of a task that is about to open vacant, if its holder has left and the others

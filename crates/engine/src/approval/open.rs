@@ -205,10 +205,13 @@ fn asked_again(
     }
     let pending = draft.items.iter().filter(|(_, item)| item.is_pending()).map(|(id, _)| *id);
     let pending = pending.collect();
+    let deciding = vote::counting_part(rules, &draft);
     let draft = seated(ctx, element, draft, pending);
     let is_asked = draft.items.values().any(|item| item.is_pending());
-    // Without a lead who has left, the kept votes may decide the task before anybody is asked.
-    let is_open = is_asked && vote::verdict(rules, &draft).is_none();
+    // Voters do not decide for a lead who has left, nor kept votes before anybody is asked.
+    let is_open = is_asked
+        && vote::counting_part(rules, &draft) == deciding
+        && vote::verdict(rules, &draft).is_none();
     if is_open && vote::has_voice(rules, &draft) && vote::can_still_pass(rules, &draft) {
         return Some(Ok(draft));
     }

@@ -204,20 +204,20 @@ fn ends_with_return(rules: &Approval, task: &Task, counts: VotePart) -> bool {
 
 /// The result if everybody who has not decided approves.
 pub(crate) fn if_silence_approves(rules: &Approval, task: &Task) -> String {
-    let is_silent = |item: &WorkItem| item.is_pending() || wants_return(rules, item);
+    let is_silent = |_, item: &WorkItem| item.is_pending() || wants_return(rules, item);
     let verdict = verdict(rules, &approved(task, is_silent)).and_then(|verdict| verdict.decision);
     verdict.unwrap_or_else(|| APPROVE.to_owned())
 }
 
 /// True if the approvals of those whose turn it is would not decide the task.
 pub(crate) fn is_needed_after_open_items(rules: &Approval, task: &Task) -> bool {
-    verdict(rules, &approved(task, WorkItem::is_open)).is_none()
+    verdict(rules, &approved(task, |_, item| item.is_open())).is_none()
 }
 
 /// A task in which these work items have approved.
-fn approved(task: &Task, these: impl Fn(&WorkItem) -> bool) -> Task {
+fn approved(task: &Task, these: impl Fn(LocalId, &WorkItem) -> bool) -> Task {
     let mut task = task.clone();
-    for item in task.items.values_mut().filter(|item| these(item)) {
+    for (_, item) in task.items.iter_mut().filter(|(id, item)| these(**id, item)) {
         let (by, at) = (String::new(), Millis(0));
         Arc::make_mut(item).state = ItemState::Decided {
             by,

@@ -171,6 +171,8 @@ fn meet_at(definition: &Definition, fork: ElementIndex, join: ElementIndex) -> b
             && other != fork
             && is_join(definition.element(other))
             && reach::leads_through(definition, other, join)
+            // In a loop, the flows also come round to the joins that lie before the fork.
+            && !reach::forward(definition, other, [fork])[join.0 as usize]
             && meet(other)
     };
     meet(join) && !(0..).zip(&definition.elements).any(|(other, _)| is_before(ElementIndex(other)))

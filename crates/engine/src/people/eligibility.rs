@@ -95,6 +95,19 @@ impl<'t> Opening<'t> {
             })
     }
 
+    /// True if the work item is for people who have left or are not known, or nobody may have it.
+    pub(crate) fn is_forsaken(self, ctx: &Ctx<'_>) -> bool {
+        let found = self.task.zip(self.item).and_then(|(task, item)| task.items.get(&item));
+        let Some(item) = found else { return false };
+        let (directory, data) = (ctx.library.directory(), &item.data);
+        if let Some(owner) = item.owner() {
+            return !directory.is_reachable(owner);
+        }
+        let has_only_users = data.candidate_groups.is_empty() && !data.candidate_users.is_empty();
+        (has_only_users && !data.candidate_users.iter().any(|it| directory.is_reachable(it)))
+            || !self.has_candidate(ctx)
+    }
+
     /// The holder of the work item if it is meant for this person.
     ///
     /// # Errors

@@ -45,6 +45,10 @@ impl Gap {
         Self::new(GapKind::Left, format!("{user} has left"))
     }
 
+    pub(super) fn unknown_department(department: &str) -> Self {
+        Self::new(GapKind::Lost, format!("the directory does not know the department {department}"))
+    }
+
     /// True if somebody should have been asked. Then no rule approves for want of a person.
     pub(super) fn forbids_pass(&self) -> bool {
         matches!(self.kind, GapKind::Left | GapKind::Lost)

@@ -2,9 +2,9 @@
 
 use bpmn::{Approval, Mode, OnSelf, ParticipantPart, Threshold};
 
-use super::gaps::Gap;
+use super::gaps::{Gap, GapKind};
 use super::named_people::{self, Named};
-use super::{CantFind, Desk, UnitSpec, leaders, reasons};
+use super::{CantFind, Desk, UnitSpec, leaders, one_unit_each, reasons};
 use crate::event::{Automatic, IncidentCode};
 
 /// A ratio of 1, in hundredths of a percent.
@@ -30,6 +30,7 @@ pub(super) fn apply(
             unit.users.retain(|user| user != initiator);
         }
     }
+    named.units = one_unit_each(&named.units);
     let Some(at) = named.units.iter().position(is_own) else { return Ok(named) };
     let (own, is_skipped) = (named.units[at].clone(), rules.on_self == OnSelf::Skip);
     let mut is_lost = false;
@@ -51,17 +52,15 @@ pub(super) fn apply(
         // Somebody has to fill in the missing fields.
         Vec::new()
     } else {
-        let own = named.units.iter_mut().filter(|unit| is_own(unit));
-        own.for_each(|unit| unit.approved = Some(Automatic::Initiator));
+        named.units[at].approved = Some(Automatic::Initiator);
         return Ok(named);
     };
-    named.units.retain(|unit| !is_own(unit) || !instead.is_empty());
-    if is_lost {
-        return named_people::without(desk, rules, named, (at, &own));
+    if instead.is_empty() {
+        named.units.remove(at);
+    } else {
+        named.units[at].users = instead;
     }
-    let own = named.units.iter_mut().filter(|unit| is_own(unit));
-    own.for_each(|unit| unit.users.clone_from(&instead));
-    Ok(named)
+    if is_lost { named_people::without(desk, rules, named, (at, &own)) } else { Ok(named) }
 }
 
 /// True for a unit of groups in which the directory has nobody but this person.
@@ -88,7 +87,7 @@ fn would_decide_for_others(rules: &Approval, named: &Named, own: &UnitSpec) -> b
     if others > 0 {
         return is_enough;
     }
-    // She may be alone only because somebody has left.
+    // She may be alone only because somebody is missing.
     own.part != ParticipantPart::Assist
-        && (!named.replaced.is_empty() || (is_enough && named.gaps.iter().any(Gap::forbids_pass)))
+        && (!named.replaced.is_empty() || named.gaps.iter().any(|it| it.kind != GapKind::Settled))
 }

@@ -1,14 +1,12 @@
 //! Finds leaders. A leader who has left means the next leader.
 
-use bpmn::{Approval, ElementIndex, Text, Who};
+use bpmn::{Approval, Text};
 
 use super::gaps::{Gap, GapKind};
 use super::named_people::{Names, evaluated, failed};
-use super::{CantFind, Desk};
-use crate::ctx::Ctx;
+use super::{CantFind, Desk, reasons};
 use crate::data::evaluate::{name, optional};
-use crate::directory::{Department, Directory, Person};
-use crate::key::LocalId;
+use crate::directory::{Department, Directory};
 
 /// The leader of a person at a level, from 1.
 pub(super) fn at_level(
@@ -61,11 +59,9 @@ pub(super) fn of_departments(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Name
     let (directory, mut found) = (&desk.directory, Names::default());
     for department in &evaluated(desk, texts)? {
         let chain = directory.leaders_of_department(department);
-        if !directory.departments.contains_key(department) {
-            let words = format!("the directory does not know the department {department}");
-            found.gaps.push(Gap::new(GapKind::Lost, words));
-        } else if chain.is_empty() {
-            found.gaps.push(Gap::new(GapKind::Empty, format!("{department} has no leader")));
+        if chain.is_empty() {
+            let no_leader = || Gap::new(GapKind::Empty, format!("{department} has no leader"));
+            found.gaps.push(unknown_from(directory, department).unwrap_or_else(no_leader));
         }
         take_first(directory, &chain, &mut found);
     }
@@ -83,20 +79,29 @@ pub(super) fn heads(desk: &Desk<'_, '_>, level: u32, with_lower: bool) -> Result
         found.gaps.push(Gap::new(GapKind::Lost, words));
         return Ok(found);
     };
-    if let Some(parent) = top.parent.as_ref().filter(|_| levels(level) > departments.len()) {
-        let words = format!("the directory does not know the department {parent}");
-        found.gaps.push(Gap::new(GapKind::Lost, words));
-    }
     let last = levels(level).clamp(1, departments.len()) - 1;
+    let has_head = !heads_of(&departments[last..]).is_empty();
+    if let Some(parent) = &top.parent
+        && (levels(level) > departments.len() || !has_head)
+    {
+        found.gaps.extend(unknown_from(directory, parent));
+    }
     let first = if with_lower { 0 } else { last };
     for at in first..=last {
         take_first(directory, &heads_of(&departments[at..]), &mut found);
     }
-    if heads_of(&departments[last..]).is_empty() {
+    if !has_head {
         let words = format!("the department of {person} has no leader at level {}", last + 1);
         found.gaps.push(Gap::new(GapKind::Settled, words));
     }
     Ok(found)
+}
+
+/// The gap if the directory lacks a department, or one above it.
+fn unknown_from(directory: &Directory, department: &str) -> Option<Gap> {
+    let top = directory.upward(department).last();
+    let next = top.map_or(Some(department), |it| it.parent.as_deref())?;
+    (!directory.departments.contains_key(next)).then(|| Gap::unknown_department(next))
 }
 
 /// The department of a person and those above it, nearest first.
@@ -127,36 +132,6 @@ pub(super) fn superior(desk: &Desk<'_, '_>) -> Names {
     at_level(desk, None, 1).expect("no expression is evaluated")
 }
 
-/// The next leader who may act, for a person who has left and whom the rules have found as a leader.
-pub(crate) fn next_leader(
-    ctx: &Ctx<'_>,
-    branch: LocalId,
-    element: ElementIndex,
-    rules: &Approval,
-    leaver: &str,
-) -> Option<String> {
-    let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
-    let directory = &desk.directory;
-    let above = |chain: Vec<&str>| {
-        let mut rest = chain.into_iter().skip_while(|it| *it != leaver);
-        rest.find(|it| directory.is_active(it)).map(str::to_owned)
-    };
-    rules.participants.iter().find_map(|participant| match &participant.who {
-        Who::Leader { of, .. } | Who::LeadersUpTo { of, .. } => {
-            let person = subject(&desk, of.as_ref(), &mut Names::default()).ok()??;
-            above(directory.leaders_above(&person))
-        }
-        Who::DepartmentHeads { .. } => {
-            above(heads_of(&departments_of(directory, ctx.state().initiator()?)))
-        }
-        Who::LeadersOfDepartments(texts) => {
-            let departments = evaluated(&desk, texts).ok()?;
-            departments.iter().find_map(|it| above(directory.leaders_of_department(it)))
-        }
-        _ => None,
-    })
-}
-
 /// The person whose leaders are meant. If there is none, `found` gets the gap.
 fn subject(
     desk: &Desk<'_, '_>,
@@ -164,10 +139,12 @@ fn subject(
     found: &mut Names,
 ) -> Result<Option<String>, CantFind> {
     let named = optional(of, |it| name(desk.ctx, desk.branch, it)).map_err(failed)?;
-    let (person, kind, words) = match named {
+    let initiator = desk.ctx.state().initiator().map(str::to_owned);
+    let lacks_initiator =
+        initiator.is_none() && of.is_some_and(|it| reasons::reads_initiator(desk.ctx.model, it));
+    let (person, kind, words) = match named.filter(|it| it.is_some() || !lacks_initiator) {
         Some(named) => (named, GapKind::Empty, "the person whose leader is meant is not set"),
         None => {
-            let initiator = desk.ctx.state().initiator().map(str::to_owned);
             (initiator, GapKind::Lost, "the instance has no initiator whose leader could decide")
         }
     };
@@ -199,19 +176,21 @@ pub(crate) fn next_decides(leaver: &str, next: &str) -> String {
 /// Why a chain of leaders is too short. It is complete only if it ends at a person who is there.
 fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
     let last = chain.last().copied().unwrap_or(person);
-    let (kind, words) = match directory.people.get(last) {
-        _ if !directory.is_active(last) => {
-            (GapKind::Lost, format!("{last} has left, and no leader is above"))
-        }
-        Some(Person { department: Some(own), .. })
-            if !directory.departments.is_empty() && !directory.departments.contains_key(own) =>
-        {
-            (GapKind::Lost, format!("the directory does not know {own}, the department of {last}"))
-        }
-        Some(_) => (GapKind::Settled, format!("{last} has no leader")),
-        None => (GapKind::Lost, format!("the directory does not know {last}, nor a leader above")),
+    if !directory.is_active(last) {
+        return Gap::new(GapKind::Lost, format!("{last} has left, and no leader is above"));
+    }
+    let Some(known) = directory.people.get(last) else {
+        let words = format!("the directory does not know {last}, nor a leader above");
+        return Gap::new(GapKind::Lost, words);
     };
-    Gap::new(kind, words)
+    // Where only people name their leaders, a department is a label, and the head leads somebody.
+    let is_head = || {
+        let leads = || directory.people.iter().any(|it| it.1.leader.as_deref() == Some(last));
+        directory.departments.is_empty() && (!chain.is_empty() || leads())
+    };
+    let unknown = known.department.as_deref().and_then(|it| unknown_from(directory, it));
+    let no_leader = || Gap::new(GapKind::Settled, format!("{last} has no leader"));
+    unknown.filter(|_| !is_head()).unwrap_or_else(no_leader)
 }
 
 fn levels(level: u32) -> usize {

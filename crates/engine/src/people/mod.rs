@@ -23,16 +23,17 @@ pub(crate) mod today;
 
 pub(crate) use earlier_work::is_submission;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex, Mode, OnSelf, ParticipantPart};
 
 use crate::APPROVE;
-use crate::approval::vote;
+use crate::approval::{self, vote};
 use crate::ctx::Ctx;
 use crate::data::form::lacks_fields;
 use crate::directory::Directory;
-use crate::event::{Automatic, IncidentCode};
+use crate::event::{Automatic, IncidentCode, TaskData};
 use crate::instance::Task;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
@@ -40,8 +41,8 @@ use crate::rejection::Rejection;
 use named_people::Named;
 
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
-pub(crate) use leaders::{next_decides, next_leader};
-pub(crate) use named_people::{leaders_above, people_of};
+pub(crate) use leaders::next_decides;
+pub(crate) use named_people::{leaders_above, next_leader, people_of};
 pub(crate) use repeated::{guarded_now, keep_guarded};
 pub(crate) use resolver::{answered, ask, forget, has_resolver, resolver_in, resolver_of};
 
@@ -178,7 +179,6 @@ pub(crate) fn participants(
     let has_spared_initiator = rules.on_self != OnSelf::Approve
         && named.units.iter().flat_map(|it| &it.users).any(is_initiator);
     named = initiator_rule::apply(&desk, rules, named)?;
-    named.units = one_unit_each(named.units);
     for (_, heir) in named.replaced.iter().filter(|it| vote::has_veto(rules, &it.0)) {
         let own =
             named.units.iter_mut().filter(|it| heir.is_some() && it.person() == heir.as_deref());
@@ -186,8 +186,13 @@ pub(crate) fn participants(
     }
     let mut found = nobody_left::fill(&desk, rules, named)?;
     if found.automatic.is_none() {
+        found.units = one_unit_each(&found.units);
         repeated::apply(&desk, rules, &mut found.units);
         found.automatic = outcome(rules, &found.units);
+        if found.automatic.is_some() {
+            // Approvals that nobody is asked for pass only a vote that real ones could pass.
+            approval::drafted(ctx, element, rules, &TaskData::default(), &found.units)?;
+        }
     }
     Ok(Found { has_spared_initiator, ..found })
 }
@@ -242,16 +247,24 @@ fn meant(
     Some((meant, gaps.iter().any(gaps::Gap::forbids_pass)))
 }
 
-/// Keeps only the first unit of each person, because nobody votes twice in one task.
-fn one_unit_each(units: Vec<UnitSpec>) -> Vec<UnitSpec> {
-    let mut kept: Vec<UnitSpec> = Vec::new();
-    for unit in units {
-        let person = unit.person();
-        if person.is_none() || kept.iter().all(|other| other.person() != person) {
-            kept.push(unit);
+/// Keeps one unit of each person, because nobody votes twice in one task: the first of those in which
+/// they have the most say.
+fn one_unit_each(units: &[UnitSpec]) -> Vec<UnitSpec> {
+    let say = |unit: &UnitSpec| match unit.part {
+        ParticipantPart::Assist => (0, 0),
+        ParticipantPart::Voter => (1, unit.weight),
+        ParticipantPart::Lead => (2, 0),
+    };
+    let mut best = BTreeMap::new();
+    for (at, unit) in units.iter().enumerate() {
+        let kept = best.entry(unit.person()).or_insert(at);
+        if say(unit) > say(&units[*kept]) {
+            *kept = at;
         }
     }
-    kept
+    let is_kept =
+        |(at, unit): &(usize, &UnitSpec)| unit.person().is_none() || best[&unit.person()] == *at;
+    units.iter().enumerate().filter(is_kept).map(|(_, unit)| unit.clone()).collect()
 }
 
 /// The result if nobody has to be asked any more. If one decision is enough, the first earlier

@@ -1,6 +1,8 @@
 //! Finds the people that a rule names: by name, from the directory, or by their earlier work.
 
-use bpmn::{Approval, ElementKind, OnEmpty, Participant, ParticipantPart, Text, UserTask, Who};
+use bpmn::{
+    Approval, ElementIndex, ElementKind, OnEmpty, Participant, ParticipantPart, Text, UserTask, Who,
+};
 
 use expr::Value;
 
@@ -235,6 +237,25 @@ pub(crate) fn leaders_above(ctx: &Ctx<'_>, person: &str) -> Vec<String> {
     directory.leaders_above(person).into_iter().map(str::to_owned).collect()
 }
 
+/// The next leader who may act, for a person who has left and whom the rules mean only as a leader.
+pub(crate) fn next_leader(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    rules: &Approval,
+    leaver: &str,
+) -> Option<String> {
+    let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
+    let deciding = rules.participants.iter().filter(|it| it.part != ParticipantPart::Assist);
+    let is_named = |it: &Names| it.users.iter().any(|user| user == leaver);
+    let found = |it: &Participant| meant(&desk, &it.who, it.as_one).ok();
+    if deciding.filter_map(found).any(|it| is_named(&it)) {
+        return None;
+    }
+    let mut replaced = rules.participants.iter().filter_map(found).flat_map(|it| it.replaced);
+    replaced.find_map(|(left, next)| next.filter(|_| left == leaver))
+}
+
 /// Finds the people that a rule names and who may act, each once. A group stays a group if it is one
 /// unit, or if the directory has no people.
 pub(super) fn find(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind> {
@@ -339,16 +360,23 @@ fn members(desk: &Desk<'_, '_>, belonging: Belonging, texts: &[Text]) -> Result<
 /// The gap of a group in which nobody may act. None if the directory has no people.
 fn lacks_members(desk: &Desk<'_, '_>, belonging: Belonging, group: &str) -> Option<Gap> {
     let mut members = desk.directory.members(belonging, group).peekable();
+    if desk.directory.is_unknown() {
+        return None;
+    }
     if members.peek().is_none() {
+        if belonging == Belonging::Department && !desk.directory.departments.contains_key(group) {
+            return Some(Gap::unknown_department(group));
+        }
         // The directory does not remember the groups of people who were removed.
         let had_somebody = desk.ctx.state().decisions().iter().any(|it| it.element == desk.element);
-        let kind = if had_somebody && !desk.directory.removed.is_empty() {
+        let kind = if (had_somebody && !desk.directory.removed.is_empty())
+            || desk.directory.people.is_empty()
+        {
             GapKind::Lost
         } else {
             GapKind::Empty
         };
-        let words = || Gap::new(kind, format!("{group} has no members"));
-        return (!desk.directory.is_unknown()).then(words);
+        return Some(Gap::new(kind, format!("{group} has no members")));
     }
     let words = || Gap::new(GapKind::Lost, format!("all members of {group} have left"));
     (!members.any(|user| desk.directory.is_active(user))).then(words)

@@ -122,12 +122,12 @@ pub(super) fn stand_ins(
     (!found.is_empty()).then_some((word, found))
 }
 
-/// True for a person who may decide and does not take part already.
+/// True for a person who may decide and does not decide already.
 fn may_decide(desk: &Desk<'_, '_>, rules: &Approval, units: &[UnitSpec], user: &str) -> bool {
     let is_own_request = desk.ctx.state().initiator() == Some(user);
     desk.directory.is_active(user)
         && !(is_own_request && rules.on_self != OnSelf::Approve)
-        && units.iter().all(|unit| unit.person() != Some(user))
+        && units.iter().all(|it| it.person() != Some(user) || it.part == ParticipantPart::Assist)
 }
 
 fn outright(desk: &Desk<'_, '_>, word: &'static str, decision: &str) -> Result<Found, CantFind> {

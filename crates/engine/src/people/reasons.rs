@@ -118,12 +118,16 @@ pub(super) fn is_initiator(model: &Model, name: &str) -> bool {
     name == INITIATOR || model.definition().initiator_variable.as_deref() == Some(name)
 }
 
-/// True if the file gives the task to the initiator on purpose, such as a form or a receipt.
-fn is_meant_for_initiator(model: &Model, task: &UserTask) -> bool {
-    let reads = |text: &Text| match text {
+pub(super) fn reads_initiator(model: &Model, text: &Text) -> bool {
+    match text {
         Text::Literal(_) => false,
         Text::Expression(source) => model.read_by(source).any(|name| is_initiator(model, name)),
-    };
+    }
+}
+
+/// True if the file gives the task to the initiator on purpose, such as a form or a receipt.
+fn is_meant_for_initiator(model: &Model, task: &UserTask) -> bool {
+    let reads = |text: &Text| reads_initiator(model, text);
     let names = |who: &Who| match who {
         Who::Users(texts) => texts.iter().any(reads),
         other => matches!(other, Who::Initiator | Who::Handler(_)),

@@ -160,13 +160,15 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
 fn who_must_decide(ctx: &Ctx<'_>, id: LocalId, rules: &Approval) -> Option<&'static str> {
     let task = ctx.state().task(id)?;
     let returns = task.items.values().any(|it| vote::wants_return(rules, it));
+    let element = ctx.state().activity(id)?.element;
+    let is_gone = |item| Opening::of(element, task, item).is_forsaken(ctx);
     if words::signs_approvals(rules) {
         Some("an approval needs a signature")
     } else if returns || lost_refusals::has_one(ctx, id) {
         Some("somebody who has refused has not decided again")
     } else if lost_refusals::may_have_forgotten_one(ctx, id) {
         Some("somebody may have refused the earlier values")
-    } else if vote::needs_one_who_is_gone(rules, task, &ctx.library.directory()) {
+    } else if vote::needs_one_who_is_gone(rules, task, is_gone) {
         Some("it is the turn of somebody who has left or is not known")
     } else {
         None

@@ -80,3 +80,107 @@ fn a_task_warns_if_it_goes_without_the_handler_of_one_that_was_skipped() {
         user b who=cfo who.handlerOf=a +mode=all -> e\nend e";
     says(&after(process, "start by=ines"), "PARTICIPANT_MISSING");
 }
+
+#[test]
+fn what_a_half_filled_directory_lacks_is_not_known() {
+    let (only_people, no_parent) =
+        ("person ines dept=sales; ", "department sales parent=co; person ines dept=sales; ");
+    for (directory, participant) in [
+        (only_people, "who.leader=1"),
+        (no_parent, "who.leader=1"),
+        (no_parent, "who.leadersUpTo=top"),
+        (no_parent, "who.leadersOf=sales"),
+        (no_parent, "who.departments=law"),
+        ("department it; ", "who.groups=finance"),
+    ] {
+        let acts = format!("{directory}start by=ines");
+        is_owed(participant, &acts);
+        says(&started(&format!("{participant} +onEmpty=pass"), &acts), "NO_PARTICIPANT");
+    }
+}
+
+#[test]
+fn a_company_without_departments_has_a_head() {
+    let people = "person ceo dept=board; person ines dept=sales leader=ceo";
+    let rules = "who.leadersUpTo=top +mode=all +onEmpty=pass";
+    says(&started(rules, &format!("{people}; start by=ceo")), "finished Completed");
+    let acts = format!("{people}; start by=ines; complete a user=ceo");
+    says(&started(rules, &acts), "finished Completed");
+}
+
+#[test]
+fn nobody_passes_for_want_of_an_initiator_whose_manager_is_meant() {
+    let rules = "who.leader=1/of:$INITIATOR +onEmpty=pass";
+    says(&started(rules, &format!("{COMPANY}start")), "NO_PARTICIPANT");
+}
+
+#[test]
+fn approvals_without_a_question_do_not_lower_a_threshold() {
+    let people = "person ines; person ann groups=board; person bob groups=board off; start by=ines";
+    for (at, wanted) in
+        [("2", "NO_PARTICIPANT"), ("weight~2", "NO_PARTICIPANT"), ("1", "finished Completed")]
+    {
+        let process = format!(
+            "start s -> a\nuser a who=ann -> b
+            user b who.groups=board +mode=vote +passAt={at} +dedupe=all -> e\nend e"
+        );
+        says(&after(&process, &format!("{people}; complete a user=ann")), wanted);
+    }
+    for others in ["", "who=bob", "who.leader=1"] {
+        let rules = format!("who=ines {others} +mode=vote +passAt=2 +onSelf=skip");
+        says(&started(&rules, people), "NO_PARTICIPANT");
+    }
+}
+
+#[test]
+fn the_initiator_does_not_approve_alone_because_somebody_is_missing() {
+    let people = "person ines; person bob off; start by=ines";
+    says(&started("who.users=ines,bob/asOne +mode=all +onSelf=skip", people), "NO_PARTICIPANT");
+    says(&started("who=ines who.groups=law +onSelf=skip +onEmpty=admins", people), "= a");
+}
+
+#[test]
+fn a_deadline_does_not_approve_for_a_group_whose_members_have_left() {
+    let left = "person ann groups=finance; start; person ann groups=finance off";
+    for group in ["who.groups=finance/asOne", "groups=finance"] {
+        let rules = format!("{group} deadline=PT1H/pass");
+        says(&started(&rules, &format!("{left}; wait 3600000")), "NO_PARTICIPANT");
+        let acts = format!("person bob groups=finance; {left}; wait 3600000");
+        says(&started(&rules, &acts), "finished Completed");
+    }
+}
+
+#[test]
+fn a_named_approver_is_not_replaced_for_being_a_manager_too() {
+    let acts = "person ines leader=bob; person bob leader=cfo; person cfo leader=ceo; person ceo; \
+                start by=ines; person cfo leader=ceo off; complete a user=bob; complete a user=ceo";
+    for rules in ["who.leader=1 who=cfo,ceo", "who.leadersUpTo=3 who=cfo"] {
+        says(&started(&format!("{rules} +mode=all +order=sequential"), acts), "NO_PARTICIPANT");
+    }
+    says(&started("who.leadersUpTo=3 +mode=all +order=sequential", acts), "finished Completed");
+}
+
+#[test]
+fn the_only_lead_stays_owed_after_leaving_before_their_turn() {
+    let acts = "person ann; person cfo leader=ann; person ines leader=cfo; start by=ines; \
+                person cfo leader=ann off; complete a user=ann";
+    for lead in ["who=cfo!lead", "who.leader=1/part:lead"] {
+        let rules = format!("who=ann {lead} +order=sequential");
+        says(&started(&rules, acts), "NO_PARTICIPANT");
+    }
+}
+
+#[test]
+fn voters_do_not_decide_for_a_lead_who_has_left_during_a_return() {
+    let acts = "person ann; person cfo; person ines; start by=ines; return a user=cfo to=initiator \
+                resubmit=straight_back; person cfo off; complete s user=ines";
+    says(&started("who=ann,cfo!lead", acts), "NO_PARTICIPANT");
+}
+
+#[test]
+fn a_manager_who_only_assists_does_not_stand_for_one_who_has_left() {
+    let rules = "who=ann who.leader=1 who=ceo!assist +mode=all +order=sequential";
+    let acts = "person ann; person ceo; person cfo leader=ceo; person ines leader=cfo; \
+                start by=ines; person cfo leader=ceo off; complete a user=ann";
+    says(&started(rules, acts), "NO_PARTICIPANT");
+}

@@ -504,3 +504,21 @@ fn the_vote_of_a_superior_who_is_not_found_is_owed() {
     let head = approved("person ines");
     says(&last("who=ines,cfo +mode=all +onSelf=superior", &head), "finished Completed");
 }
+
+#[test]
+fn somebody_who_is_named_twice_keeps_their_greater_say() {
+    let people =
+        "person ann groups=fin; person cfo groups=fin; person ines leader=cfo; start by=ines";
+    for (first, second, act, wanted) in [
+        ("who.groups=fin", "who=cfo!lead", "user=ann", "= a"),
+        ("who.groups=fin", "who=ines!lead +onSelf=superior", "user=ann", "= a"),
+        ("who.groups=fin/part:assist", "who=cfo,bob +mode=all", "user=bob", "= a"),
+        ("who.groups=fin/part:assist", "who=cfo,bob", "user=cfo decision=reject", "Rejected"),
+        ("who.groups=fin", "who=cfo*5 +mode=vote +passAt=weight~5", "user=cfo", "Completed"),
+        ("who=cfo!assist", "who.groups=law +onEmpty=users(cfo),pass", "user=cfo", "Completed"),
+    ] {
+        for rules in [format!("{first} {second}"), format!("{second} {first}")] {
+            says(&last(&rules, &format!("{people}; complete a {act}")), wanted);
+        }
+    }
+}

@@ -384,3 +384,17 @@ fn a_part_that_was_split_off_keeps_its_waiver_while_the_other_asks_the_node_agai
             .all(|it| family.members[0].instance.job(*it).is_none())
     );
 }
+
+#[test]
+fn a_move_into_the_second_fork_of_a_loop_waives_the_other_branch() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> g\nand g -> p, q\nuser p who=pat -> h
+        user q who=quin -> h\nand h -> f\nand f -> a, b\nuser a who=ann -> j\nuser b who=bob -> j
+        and j -> c\nuser c who=cfo -> x\nxor x -> d [= decision = \"reject\"], pay default\n{PAY}"
+    );
+    let walked = "start by=ines; complete d user=ines; complete p user=pat; complete q user=quin; \
+                  complete b user=bob; complete a user=ann";
+    for moved in ["correct a", "reroute from=c to=a"] {
+        says(&after(&process, &format!("{walked}; {moved} {ADMIN}; complete a user=ann")), "= c");
+    }
+}

@@ -5,26 +5,17 @@ use std::sync::Arc;
 use bpmn::Approval;
 
 use super::{approved, counting_part, verdict};
-use crate::directory::Directory;
-use crate::instance::{ItemState, Task, WorkItem};
+use crate::instance::{ItemState, Task};
 use crate::key::{LocalId, Millis};
 
-/// True if it is the turn of somebody who has left or is not known, and the others can't decide without.
-pub(crate) fn needs_one_who_is_gone(rules: &Approval, task: &Task, directory: &Directory) -> bool {
-    let is_gone = |item: &WorkItem| {
-        let (owner, data) = (item.owner(), &item.data);
-        let mut candidates = data.candidate_users.iter().map(String::as_str).peekable();
-        match owner {
-            Some(owner) => !directory.is_reachable(owner),
-            None => {
-                data.candidate_groups.is_empty()
-                    && candidates.peek().is_some()
-                    && !candidates.any(|it| directory.is_reachable(it))
-            }
-        }
-    };
-    task.open_items().any(|(_, item)| is_gone(item))
-        && verdict(rules, &approved(task, |it| it.is_pending() && !is_gone(it))).is_none()
+/// True if it is the turn of a work item whose people are gone, and the others can't decide without.
+pub(crate) fn needs_one_who_is_gone(
+    rules: &Approval,
+    task: &Task,
+    is_gone: impl Fn(LocalId) -> bool,
+) -> bool {
+    task.open_items().any(|(id, _)| is_gone(id))
+        && verdict(rules, &approved(task, |id, it| it.is_pending() && !is_gone(id))).is_none()
 }
 
 /// The open work items whose holders would have had to say `word` to end the task: one if one is enough.
