@@ -9,6 +9,7 @@ mod form;
 mod handler;
 mod kind;
 mod number;
+mod participant;
 mod request_rule;
 
 pub use approval::*;
@@ -17,6 +18,7 @@ pub use form::*;
 pub use handler::*;
 pub use kind::*;
 pub use number::*;
+pub use participant::*;
 pub use request_rule::*;
 
 use serde::{Deserialize, Serialize};

@@ -31,16 +31,25 @@ pub(crate) fn assigned(how: AssignedHow, seat: Seat, note: Option<&str>) -> Assi
     }
 }
 
-/// What to do with a work item that its unit needs again. Its holder may have decided elsewhere in
-/// the task meanwhile.
-pub(super) fn needed_again(ctx: &Ctx<'_>, id: LocalId, item: LocalId) -> ItemChange {
+/// Brings back a work item that its unit needs again. Its holder may have got another one in the task
+/// meanwhile. Then the place of a named participant is vacant.
+pub(super) fn needed_again(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId) {
     let element = ctx.state().activity(id).expect("the task is open").element;
     let task = ctx.state().task(id).expect("the activity is a task");
-    let owner = task.items[&item].owner();
-    match owner.map(|owner| Opening::of(element, task, item).check(ctx, owner)) {
-        Some(Err(Rejection::DuplicateApprover { .. })) => ItemChange::Closed(ClosedHow::Removed),
-        _ => ItemChange::Waits,
+    let (found, opening) = (&task.items[&item], Opening::of(element, task, item));
+    let is_twice =
+        |it: &&str| matches!(opening.check(ctx, it), Err(Rejection::DuplicateApprover { .. }));
+    match found.owner().filter(is_twice).map(vacancy) {
+        Some(_) if found.added.is_some() => {
+            return change_item(ctx, item, ItemChange::Closed(ClosedHow::Removed), None);
+        }
+        Some(seat) => {
+            let assigned = assigned(AssignedHow::Reassigned, seat, None);
+            change_item(ctx, item, ItemChange::Assigned(assigned), None);
+        }
+        None => {}
     }
+    change_item(ctx, item, ItemChange::Waits, None);
 }
 
 /// It is the turn of a work item. If its holder is away, the substitute gets it. True if the holder
@@ -80,8 +89,7 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
     let next = people::next_leader(ctx, branch, element, rules, user).filter(|_| is_named);
     let next = next.map(|next| (Opening::of(element, task, item).seat(ctx, &next), next));
     let after = task.with_state(item, ItemState::Closed(ClosedHow::Removed));
-    let others_can = vote::has_voice(rules, &after) && vote::can_still_pass(rules, &after);
-    let is_only_lead = vote::counting_part(rules, task) != vote::counting_part(rules, &after);
+    let others_can = vote::can_go_on(rules, task, &after);
     let removed = ItemChange::Closed(ClosedHow::Removed);
     let message = match next {
         Some((Ok(seat), next)) => {
@@ -103,7 +111,7 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
             change_item(ctx, item, removed, None);
             people::next_decides(user, &next)
         }
-        _ if is_owed(rules, task, item) || is_only_lead => {
+        _ if is_owed(rules, task, item) => {
             let message = format!("{user} has left; somebody has to decide in that place");
             let assigned = assigned(AssignedHow::Reassigned, vacancy(user), Some(&message));
             change_item(ctx, item, ItemChange::Assigned(assigned), None);
@@ -187,7 +195,8 @@ pub(super) fn tell_if_nobody_can(ctx: &mut Ctx<'_>, id: LocalId) {
         return;
     };
     let node = &ctx.element(element).id;
-    let message = match stuck.substituted_from.as_ref().filter(|_| is_vacant(stuck)) {
+    let has_left = |user: &&String| is_vacant(stuck) && !ctx.library.directory().is_active(user);
+    let message = match stuck.substituted_from.as_ref().filter(has_left) {
         Some(user) => format!(
             "{node} needs the decision of {user}, who has left; reassign the work item, or remove this \
              approver"

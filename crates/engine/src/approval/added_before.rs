@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use bpmn::ElementIndex;
+use bpmn::{Approval, ElementIndex, Mode};
 
 use crate::account::{self, Point, rests};
 use crate::ctx::Ctx;
@@ -59,10 +59,19 @@ fn has_passed_earlier_task(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, s
 }
 
 /// Gives each of them a work item in a task that is about to open, unless they have one. Returns these items.
-pub(super) fn join(draft: &mut Task, owed: &[AddedApprover], data: &TaskData) -> Vec<LocalId> {
+pub(super) fn join(
+    rules: &Approval,
+    draft: &mut Task,
+    owed: &[AddedApprover],
+    data: &TaskData,
+) -> Vec<LocalId> {
     let mut joined = Vec::new();
     for approver in owed {
-        if draft.items.values().any(|it| is_for(it, &approver.person)) {
+        if let Some(own) = draft.items.values_mut().find(|it| is_for(it, &approver.person)) {
+            // Where one is enough, a named place would not be waited for.
+            if rules.mode == Mode::Any && own.is_pending() && own.added.is_none() {
+                Arc::make_mut(own).added = Some(approver.added.clone());
+            }
             continue;
         }
         let id = LocalId(draft.items.keys().next_back().map_or(1, |it| it.0 + 1));

@@ -215,7 +215,7 @@ pub(crate) fn pass_open_items(ctx: &mut Ctx<'_>, id: LocalId) -> bool {
 pub(crate) fn take_turns(ctx: &mut Ctx<'_>, id: LocalId) {
     let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
     for item in vote::needed_again(rules, task) {
-        change_item(ctx, item, absent_holder::needed_again(ctx, id, item), None);
+        absent_holder::needed_again(ctx, id, item);
     }
     let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
     let changed: Vec<(LocalId, bool)> = vote::turns(rules, task)

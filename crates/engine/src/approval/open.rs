@@ -40,7 +40,7 @@ pub(crate) fn open(
     let added = added_before::still_owed(ctx, branch, element);
     let again = vote.and_then(|vote| {
         let mut vote = vote.clone();
-        added_before::join(&mut vote, &added, data);
+        added_before::join(rules, &mut vote, &added, data);
         asked_again(ctx, branch, element, rules, data, vote)
     });
     let mut specs = Vec::new();
@@ -100,7 +100,7 @@ fn with_added(
     added: &[AddedApprover],
     data: &TaskData,
 ) -> Result<Task, CantFind> {
-    let joined = added_before::join(&mut draft, added, data);
+    let joined = added_before::join(crate::back::rules_of(ctx, element), &mut draft, added, data);
     let draft = seated(ctx, element, draft, joined);
     if !added.is_empty() && !draft.items.values().any(|it| it.is_pending()) {
         let people: Vec<&str> = added.iter().map(|it| it.person.as_str()).collect();
@@ -205,14 +205,11 @@ fn asked_again(
     }
     let pending = draft.items.iter().filter(|(_, item)| item.is_pending()).map(|(id, _)| *id);
     let pending = pending.collect();
-    let deciding = vote::counting_part(rules, &draft);
-    let draft = seated(ctx, element, draft, pending);
+    let (before, draft) = (&draft, seated(ctx, element, draft.clone(), pending));
     let is_asked = draft.items.values().any(|item| item.is_pending());
-    // Voters do not decide for a lead who has left, nor kept votes before anybody is asked.
-    let is_open = is_asked
-        && vote::counting_part(rules, &draft) == deciding
-        && vote::verdict(rules, &draft).is_none();
-    if is_open && vote::has_voice(rules, &draft) && vote::can_still_pass(rules, &draft) {
+    // The kept votes do not decide the task before anybody is asked.
+    if is_asked && vote::verdict(rules, &draft).is_none() && vote::can_go_on(rules, before, &draft)
+    {
         return Some(Ok(draft));
     }
     let is_begun = draft.items.values().any(|item| !item.is_pending());

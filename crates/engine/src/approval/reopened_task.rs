@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bpmn::Approval;
 
 use super::is_approval;
-use super::vote::{counting_part, one_is_enough};
+use super::vote::{counting_part, is_added, one_is_enough};
 use crate::event::{ClosedHow, Done, ItemUnit, TaskOrigin};
 use crate::instance::{Carried, ItemState, Task, WorkItem};
 use crate::key::LocalId;
@@ -36,8 +36,8 @@ pub(crate) fn before(done: &Done, user: &str) -> Arc<Task> {
     reopened(vote, |id, item| if Some(id) == own { ItemState::Open } else { keep(item) })
 }
 
-/// Everybody of the last round, to be asked again. If one decision was enough, people who took no
-/// part in it are left out. With `only_dissenters`, approvals stay valid if anybody did not
+/// Everybody of the last round, to be asked again. If the decision of one named participant was enough,
+/// people who took no part in it are left out. With `only_dissenters`, approvals stay valid if anybody did not
 /// approve.
 pub(crate) fn anew(rules: &Approval, done: &Done, only_dissenters: bool) -> Option<Arc<Task>> {
     let Some(vote) = &done.vote else {
@@ -51,7 +51,9 @@ pub(crate) fn anew(rules: &Approval, done: &Done, only_dissenters: bool) -> Opti
     };
     let mut asked = vote.as_ref().clone();
     let as_it_opened = reopened(vote, |_, _| ItemState::Open);
-    if one_is_enough(rules, &as_it_opened) && vote.units.iter().any(has_spoken) {
+    let has_decided =
+        |unit: &ItemUnit| unit.part == counts && has_spoken(unit) && !is_added(vote, unit);
+    if one_is_enough(rules, &as_it_opened) && vote.units.iter().any(has_decided) {
         asked.units.retain(|unit| unit.part != counts || has_spoken(unit));
     }
     let approved = |item: &WorkItem| match &item.state {

@@ -89,7 +89,7 @@ fn refusal<'t>(rules: &Approval, item: &'t WorkItem) -> Option<&'t str> {
 }
 
 /// True for a unit that an approver who was added has to themselves.
-fn is_added(task: &Task, unit: &ItemUnit) -> bool {
+pub(super) fn is_added(task: &Task, unit: &ItemUnit) -> bool {
     let mut items = unit.items.iter().filter_map(|id| task.items.get(id));
     items.all(|item| item.added.is_some() || item.state == ItemState::Closed(ClosedHow::Removed))
 }
@@ -109,7 +109,10 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
         return Verdict::of(word.unwrap_or(REJECT));
     }
     let counts = counting_part(rules, task);
-    let has_spoken = |item: &WorkItem| !item.is_pending() && !wants_return(rules, item);
+    let has_spoken = |item: &WorkItem| {
+        let is_passed_over = item.state == ItemState::Closed(ClosedHow::Superseded);
+        !item.is_pending() && !wants_return(rules, item) && !is_passed_over
+    };
     // A word that is no plain yes is meant for a line, so no approval beside it takes its place.
     let own_word = words(rules, task, false).find(|it| !is_yes(it)).and_then(Verdict::of);
     let is_plain = found.decision.as_deref().is_none_or(is_yes);
@@ -367,6 +370,19 @@ impl Tally {
         self.approved.units + self.rejected.units > 0
     }
 
+    fn has_voice(&self) -> bool {
+        self.counts != VotePart::Assist && (self.is_begun() || self.pending.units > 0)
+    }
+
+    fn can_still_pass(&self, rules: &Approval) -> bool {
+        let may_approve = self.approved.and(self.returned).and(self.pending);
+        self.has_voice()
+            && match self.mode(rules) {
+                Mode::Vote { pass_at, .. } => may_approve.reaches(pass_at, self.everybody()),
+                Mode::Any | Mode::All => true,
+            }
+    }
+
     fn all(&self, wait_all: bool) -> Option<Verdict> {
         let is_over = self.pending.units == 0 && self.is_begun();
         if self.rejected.units > 0 && (is_over || !wait_all) {
@@ -405,16 +421,14 @@ pub(crate) fn counting_part(rules: &Approval, task: &Task) -> VotePart {
         .unwrap_or(VotePart::Assist)
 }
 
-/// True if the vote can still pass after the decisions so far.
-pub(crate) fn can_still_pass(rules: &Approval, task: &Task) -> bool {
-    let tally = Tally::of(rules, task);
-    match tally.mode(rules) {
-        Mode::Vote { pass_at, .. } => {
-            let may_approve = tally.approved.and(tally.returned).and(tally.pending);
-            may_approve.reaches(pass_at, tally.everybody())
-        }
-        Mode::Any | Mode::All => true,
-    }
+/// True if the engine may go on with what remains of a task. Voters do not decide for a lead, nor added approvers
+/// for the named ones, and the vote can still pass after the decisions so far.
+pub(crate) fn can_go_on(rules: &Approval, before: &Task, after: &Task) -> bool {
+    let named = |task: &Task| Tally::among(rules, task, |unit| !is_added(task, unit));
+    let all = Tally::of(rules, after);
+    all.counts == counting_part(rules, before)
+        && all.can_still_pass(rules)
+        && (!named(before).has_voice() || named(after).can_still_pass(rules))
 }
 
 /// How many more units must approve. None unless several count, and their votes weigh the same.
@@ -467,8 +481,7 @@ pub(crate) fn one_is_enough(rules: &Approval, task: &Task) -> bool {
 
 /// True if anybody is left who decides or has decided.
 pub(crate) fn has_voice(rules: &Approval, task: &Task) -> bool {
-    let tally = Tally::of(rules, task);
-    tally.counts != VotePart::Assist && (tally.is_begun() || tally.pending.units > 0)
+    Tally::of(rules, task).has_voice()
 }
 
 /// True if only the unit of this work item is still pending among those that count.

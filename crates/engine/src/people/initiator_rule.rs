@@ -30,15 +30,16 @@ pub(super) fn apply(
             unit.users.retain(|user| user != initiator);
         }
     }
-    named.units = one_unit_each(&named.units);
+    named.units = one_unit_each(desk, &named.units);
     let Some(at) = named.units.iter().position(is_own) else { return Ok(named) };
     let (own, is_skipped) = (named.units[at].clone(), rules.on_self == OnSelf::Skip);
-    let mut is_lost = false;
-    let instead = if is_skipped && would_decide_for_others(rules, &named, &own) {
+    let mut is_lost = named.left_to_initiator.contains(&own.part);
+    let instead = if is_skipped && (is_lost || would_decide_for_others(rules, &named, &own)) {
         Vec::new()
     } else if !is_skipped || desk.needs_signature() {
         let superior = leaders::instead_of(desk, rules, initiator);
-        is_lost = superior.users.is_empty() && superior.gaps.iter().any(Gap::forbids_pass);
+        is_lost =
+            superior.users.is_empty() && (is_lost || superior.gaps.iter().any(Gap::forbids_pass));
         named.add_gaps(superior.gaps);
         named.replaced.push((initiator.to_owned(), superior.users.first().cloned()));
         superior.users

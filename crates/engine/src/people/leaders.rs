@@ -183,14 +183,23 @@ fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
         let words = format!("the directory does not know {last}, nor a leader above");
         return Gap::new(GapKind::Lost, words);
     };
-    // Where only people name their leaders, a department is a label, and the head leads somebody.
-    let is_head = || {
-        let leads = || directory.people.iter().any(|it| it.1.leader.as_deref() == Some(last));
-        directory.departments.is_empty() && (!chain.is_empty() || leads())
+    let is_last = |leader: &Option<String>| leader.as_deref() == Some(last);
+    let leaders = || {
+        let of_people = directory.people.iter().map(|it| &it.1.leader);
+        directory.departments.values().map(|it| &it.leader).chain(of_people)
     };
-    let unknown = known.department.as_deref().and_then(|it| unknown_from(directory, it));
-    let no_leader = || Gap::new(GapKind::Settled, format!("{last} has no leader"));
-    unknown.filter(|_| !is_head()).unwrap_or_else(no_leader)
+    let leads = !chain.is_empty() || leaders().any(is_last);
+    // Where only people name their leaders, the department of the head is a label.
+    let department =
+        known.department.as_deref().filter(|_| !leads || !directory.departments.is_empty());
+    department.and_then(|it| unknown_from(directory, it)).unwrap_or_else(|| {
+        // If the directory has leaders, the head of the company is one of them.
+        let is_head = leads || leaders().all(Option::is_none);
+        Gap::new(
+            if is_head { GapKind::Settled } else { GapKind::Lost },
+            format!("{last} has no leader"),
+        )
+    })
 }
 
 fn levels(level: u32) -> usize {

@@ -186,7 +186,7 @@ pub(crate) fn participants(
     }
     let mut found = nobody_left::fill(&desk, rules, named)?;
     if found.automatic.is_none() {
-        found.units = one_unit_each(&found.units);
+        found.units = one_unit_each(&desk, &found.units);
         repeated::apply(&desk, rules, &mut found.units);
         found.automatic = outcome(rules, &found.units);
         if found.automatic.is_some() {
@@ -248,8 +248,8 @@ fn meant(
 }
 
 /// Keeps one unit of each person, because nobody votes twice in one task: the first of those in which
-/// they have the most say.
-fn one_unit_each(units: &[UnitSpec]) -> Vec<UnitSpec> {
+/// they have the most say. A unit that they share with others counts if it has a greater part.
+fn one_unit_each(desk: &Desk<'_, '_>, units: &[UnitSpec]) -> Vec<UnitSpec> {
     let say = |unit: &UnitSpec| match unit.part {
         ParticipantPart::Assist => (0, 0),
         ParticipantPart::Voter => (1, unit.weight),
@@ -262,8 +262,18 @@ fn one_unit_each(units: &[UnitSpec]) -> Vec<UnitSpec> {
             *kept = at;
         }
     }
-    let is_kept =
-        |(at, unit): &(usize, &UnitSpec)| unit.person().is_none() || best[&unit.person()] == *at;
+    let shares = |unit: &UnitSpec, person: &str| {
+        let groups = desk.directory.people.get(person).into_iter().flat_map(|it| &it.groups);
+        unit.users.iter().any(|it| it == person)
+            || groups.into_iter().any(|it| unit.groups.contains(it))
+    };
+    let shared = Vec::from_iter(units.iter().filter(|it| it.person().is_none()));
+    let is_kept = |(at, unit): &(usize, &UnitSpec)| {
+        unit.person().is_none_or(|person| {
+            best[&Some(person)] == *at
+                && !shared.iter().any(|it| say(it).0 > say(unit).0 && shares(it, person))
+        })
+    };
     units.iter().enumerate().filter(is_kept).map(|(_, unit)| unit.clone()).collect()
 }
 

@@ -1,7 +1,8 @@
 //! Finds the people that a rule names: by name, from the directory, or by their earlier work.
 
 use bpmn::{
-    Approval, ElementIndex, ElementKind, OnEmpty, Participant, ParticipantPart, Text, UserTask, Who,
+    Approval, ElementIndex, ElementKind, Mode, OnEmpty, OnSelf, Participant, ParticipantPart, Text,
+    UserTask, Who,
 };
 
 use expr::Value;
@@ -10,7 +11,7 @@ use super::gaps::{self, Gap, GapKind};
 use super::{CantFind, Desk, UnitSpec, earlier_work, leaders, nobody_left, resolver};
 use crate::ctx::Ctx;
 use crate::data::evaluate::{name, names, names_in_order, optional, value};
-use crate::directory::Belonging;
+use crate::directory::{Belonging, Directory};
 use crate::event::IncidentCode;
 use crate::key::LocalId;
 
@@ -35,6 +36,12 @@ impl Names {
     fn has(&self, kind: GapKind) -> bool {
         self.gaps.iter().any(|gap| gap.kind == kind)
     }
+
+    /// True if somebody is missing, and nobody has taken the place.
+    fn is_thinned(&self) -> bool {
+        self.gaps.iter().any(|gap| gap.kind != GapKind::Settled)
+            || self.replaced.iter().any(|it| it.1.is_none())
+    }
 }
 
 /// The result of all rules of a task that name people.
@@ -47,6 +54,8 @@ pub(super) struct Named {
     pub(super) replaced: Vec<Replaced>,
     /// The entry of `onEmpty` that has filled the place of a participant, if one did.
     pub(super) fallback: Option<&'static str>,
+    /// The parts in which somebody is missing who would have decided instead of the initiator.
+    pub(super) left_to_initiator: Vec<ParticipantPart>,
 }
 
 impl Named {
@@ -54,6 +63,14 @@ impl Named {
     pub(super) fn add_gaps(&mut self, mut gaps: Vec<Gap>) {
         gaps.retain(|gap| !self.gaps.contains(gap));
         self.gaps.append(&mut gaps);
+    }
+
+    /// A group is only smaller without those who have left, but they may be why nobody remains.
+    pub(super) fn add_leavers(&mut self, directory: &Directory) {
+        if !self.gaps.iter().any(Gap::forbids_pass) {
+            let gone = self.replaced.iter().filter(|it| !directory.is_active(&it.0));
+            self.add_gaps(gone.map(|it| Gap::left(&it.0)).collect());
+        }
     }
 }
 
@@ -75,11 +92,16 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
         };
         return candidates(desk, &super::listener::with_named(desk.ctx, desk.branch, task));
     }
-    let all_count = all_voters_count(rules);
+    let all = rules.participants.iter().map(|it| Ok((it, meant(desk, &it.who, it.as_one)?)));
+    let all = all.collect::<Result<Vec<_>, CantFind>>()?;
+    let initiator = desk.ctx.state().initiator().filter(|_| rules.on_self != OnSelf::Approve);
+    let may_decide = |user: &String| desk.directory.is_active(user) && Some(&**user) != initiator;
+    let has_somebody = |it: &Names| !it.groups.is_empty() || it.users.iter().any(may_decide);
+    let has_lead = all.iter().any(|it| it.0.part == ParticipantPart::Lead && has_somebody(&it.1));
+    let all_count = gaps::counts_everybody(rules) && !has_lead;
     let (mut named, mut lacks, mut lost_lead) = (Named::default(), Vec::new(), None);
-    for participant in &rules.participants {
+    for (participant, mut found) in all {
         let counts = all_count && participant.part == ParticipantPart::Voter;
-        let mut found = meant(desk, &participant.who, participant.as_one)?;
         if !counts || participant.as_one {
             found.users.retain(|user| desk.directory.is_active(user));
         }
@@ -94,6 +116,15 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
         if is_gone && participant.part == ParticipantPart::Lead {
             lost_lead.get_or_insert(Lack { weight, part, at, is_owed: true });
         }
+        let is_hers = participant.as_one && !found.is_nobody() && !has_somebody(&found);
+        if found.is_thinned() && (is_hers || part == ParticipantPart::Lead) {
+            named.left_to_initiator.push(part);
+        }
+        if part == ParticipantPart::Assist && !(is_gone && is_short) {
+            // Nobody owes an opinion.
+            found.gaps.iter_mut().for_each(|gap| gap.kind = GapKind::Settled);
+            found.replaced.clear();
+        }
         named.gaps.append(&mut found.gaps);
         named.replaced.append(&mut found.replaced);
         add(&mut named.units, participant, found);
@@ -104,22 +135,19 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
     make_up(desk, rules, named, &lacks)
 }
 
-fn all_voters_count(rules: &Approval) -> bool {
-    gaps::counts_everybody(rules)
-        && rules.participants.iter().all(|it| it.part != ParticipantPart::Lead)
-}
-
 /// Goes on without the unit that had an index, whose person can't be found.
 pub(super) fn without(
     desk: &Desk<'_, '_>,
     rules: &Approval,
-    named: Named,
+    mut named: Named,
     (at, lost): (usize, &UnitSpec),
 ) -> Result<Named, CantFind> {
     let UnitSpec { weight, part, .. } = *lost;
+    named.add_leavers(&desk.directory);
+    let has_lead = named.units.iter().any(|it| it.part == ParticipantPart::Lead);
     let is_owed = match part {
-        ParticipantPart::Voter => all_voters_count(rules),
-        ParticipantPart::Lead => named.units.iter().all(|it| it.part != part),
+        ParticipantPart::Voter => gaps::counts_everybody(rules) && !has_lead,
+        ParticipantPart::Lead => !has_lead,
         ParticipantPart::Assist => false,
     };
     make_up(desk, rules, named, is_owed.then_some(Lack { weight, part, at, is_owed }).as_slice())
@@ -143,15 +171,30 @@ fn make_up(
     if lacks.is_empty() || named.units.iter().all(|unit| unit.is_vacant(&desk.directory)) {
         return Ok(named);
     }
-    let owed = lacks.iter().find(|lack| lack.is_owed);
+    let mut owed = Vec::from_iter(lacks.iter().filter(|lack| lack.is_owed));
+    let is_counted = matches!(rules.mode, Mode::Vote { .. });
+    if let Some(lead) = owed.iter().find(|lack| lack.part == ParticipantPart::Lead) {
+        owed = vec![lead];
+    } else if !is_counted {
+        owed.truncate(1);
+    }
     for fallback in rules.on_empty.iter().take_while(|it| **it != OnEmpty::Incident) {
-        let Some(&Lack { weight, part, at, .. }) = owed else { return Ok(named) };
-        if *fallback == OnEmpty::Pass && !named.gaps.iter().any(Gap::forbids_pass) {
-            return Ok(named);
-        }
-        if let Some((word, found)) = nobody_left::stand_ins(desk, rules, fallback, &mut named) {
+        let passes = *fallback == OnEmpty::Pass && !named.gaps.iter().any(Gap::forbids_pass);
+        while let Some(&&Lack { weight, part, at, .. }) = owed.last()
+            && let Some((word, mut found)) =
+                nobody_left::stand_ins(desk, rules, fallback, &mut named)
+        {
+            // Where votes are counted, one place has one vote.
+            if is_counted {
+                let users = Vec::from_iter(found.iter().flat_map(|it| it.users.clone()));
+                found = vec![UnitSpec { users, ..found.swap_remove(0) }];
+            }
             named.units.splice(at..at, found.into_iter().map(|it| UnitSpec { weight, part, ..it }));
-            return Ok(Named { fallback: Some(word), ..named });
+            named.fallback = Some(word);
+            owed.pop();
+        }
+        if passes || owed.is_empty() {
+            return Ok(named);
         }
     }
     let (count, node) = (lacks.len(), &desk.ctx.element(desk.element).id);
@@ -207,6 +250,8 @@ fn candidates(desk: &Desk<'_, '_>, task: &UserTask) -> Result<Named, CantFind> {
         unit.users = names(ctx, branch, &task.candidate_users).map_err(failed)?;
         unit.users.retain(is_there);
         unit.groups = names(ctx, branch, &task.candidate_groups).map_err(failed)?;
+        gaps.extend(unset(desk, &task.candidate_users)?);
+        gaps.extend(unset(desk, &task.candidate_groups)?);
     }
     let has_somebody = !unit.is_everybody();
     let units = if has_somebody || !task.names_people() { vec![unit] } else { Vec::new() };

@@ -23,12 +23,7 @@ pub(super) fn fill(
         return Ok(Found { units: named.units, fallback: named.fallback, ..Found::default() });
     }
     named.units.retain(assists);
-    // A group is only smaller without those who have left, but they may be why nobody remains.
-    if !named.gaps.iter().any(Gap::forbids_pass) {
-        let gone = named.replaced.iter().filter(|it| !desk.directory.is_active(&it.0));
-        let gaps = gone.map(|it| Gap::left(&it.0)).collect();
-        named.add_gaps(gaps);
-    }
+    named.add_leavers(&desk.directory);
     let node = &desk.ctx.element(desk.element).id;
     let mut why = why_nobody(desk, rules, &named);
     for fallback in &rules.on_empty {

@@ -138,17 +138,17 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
         return trouble(ctx, task, IncidentCode::NoParticipant, &why);
     }
     if word.is_none() && approval::pass_open_items(ctx, task) {
-        // Those who come next have as much time.
-        if ctx.state().task(task).is_some() {
-            arm_one(
-                ctx,
-                task,
-                branch,
-                element,
-                Purpose::Deadline(index),
-                due(ctx, branch, &rules.deadlines[index as usize]),
-            );
+        if ctx.state().task(task).is_none() {
+            return;
         }
+        // Those who come next have as much time. A date leaves them none.
+        let next = due(ctx, branch, &rules.deadlines[index as usize]);
+        if next.as_ref().is_ok_and(|it| it.due <= ctx.now) {
+            let why =
+                "its deadline approves it, and was over before the turn of those who come next";
+            return trouble(ctx, task, IncidentCode::NoParticipant, why);
+        }
+        arm_one(ctx, task, branch, element, Purpose::Deadline(index), next);
         return;
     }
     let result = approval::if_silence_approves(ctx, task);
@@ -190,13 +190,13 @@ fn remind(ctx: &mut Ctx<'_>, task: LocalId) {
     }
 }
 
-/// Gives each open work item to the nearest leader of its holder who may have it.
+/// Gives each open work item to the nearest leader of its owner who may have it.
 fn escalate(ctx: &mut Ctx<'_>, task: LocalId) {
     let mut is_stuck = false;
     for item in open_items(ctx, task) {
         let Some((_, held)) = ctx.state().item(item) else { continue };
-        let holders = match &held.data.assignee {
-            Some(assignee) => vec![assignee.clone()],
+        let holders = match held.owner() {
+            Some(owner) => vec![owner.to_owned()],
             None => held.data.candidate_users.clone(),
         };
         is_stuck |= !give(ctx, task, item, |opening, ctx| {

@@ -33,6 +33,7 @@ mod left_behind;
 mod waivers;
 mod owed_people;
 mod not_found;
+mod named_places;
 mod imported_files;
 mod ended_calls;
 mod late_calls;

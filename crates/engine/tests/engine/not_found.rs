@@ -178,6 +178,57 @@ fn voters_do_not_decide_for_a_lead_who_has_left_during_a_return() {
 }
 
 #[test]
+fn voters_count_as_they_do_alone_if_no_lead_is_found() {
+    let acts =
+        "person ceo; person ines leader=ceo; person bob off; start by=ines; complete a user=ann";
+    for lead in ["who.leader=2/part:lead", "who==~[]!lead", "who=ines!lead +onSelf=skip"] {
+        says(&started(&format!("{lead} who=ann,bob +mode=all"), acts), "NO_PARTICIPANT");
+    }
+}
+
+#[test]
+fn the_initiator_does_not_stand_for_those_who_shared_her_place() {
+    let people = "person ines groups=heads; person bob groups=heads off; start by=ines $boss=null";
+    for rules in [
+        "who.groups=heads/part:lead who=ann +onSelf=skip",
+        "who.groups=heads/part:lead who=ann +onSelf=superior",
+        "who=ann who.users=ines,bob/asOne +mode=all +onSelf=skip",
+        "users=ines,=boss +onSelf=skip",
+    ] {
+        says(&started(rules, people), "NO_PARTICIPANT");
+    }
+}
+
+#[test]
+fn a_missing_place_in_a_vote_gets_one_vote_of_its_own() {
+    let rules = "who=ann who.groups=law/asOne +mode=vote +passAt=51% +onEmpty=users";
+    let acts = format!("{COMPANY}start");
+    let two_places = format!("{rules}(cfo) who.groups=tax/asOne");
+    says(&started(&two_places, &acts), "NO_PARTICIPANT");
+    let refused = format!("{acts}; complete a user=ann decision=reject");
+    says(&started(&format!("{rules}(cfo,ines)"), &refused), "finished Rejected");
+}
+
+#[test]
+fn somebody_without_a_manager_is_the_head_only_if_they_lead() {
+    let company = "department co leader=ceo; department new; person ceo dept=co; person bob; \
+                   person ann dept=new";
+    for (by, wanted) in
+        [("ceo", "finished Completed"), ("bob", "NO_PARTICIPANT"), ("ann", "NO_PARTICIPANT")]
+    {
+        says(&started("who.leader=1 +onEmpty=pass", &format!("{company}; start by={by}")), wanted);
+    }
+}
+
+#[test]
+fn an_assistant_who_has_left_stops_nothing() {
+    for rules in ["who=ines +onSelf=skip", "who.leader=1 +onEmpty=pass"] {
+        let acts = "person ines; person bob off; start by=ines";
+        says(&started(&format!("{rules} who=bob!assist"), acts), "finished Completed");
+    }
+}
+
+#[test]
 fn a_manager_who_only_assists_does_not_stand_for_one_who_has_left() {
     let rules = "who=ann who.leader=1 who=ceo!assist +mode=all +order=sequential";
     let acts = "person ann; person ceo; person cfo leader=ceo; person ines leader=cfo; \

@@ -515,6 +515,13 @@ fn somebody_who_is_named_twice_keeps_their_greater_say() {
         ("who.groups=fin/part:assist", "who=cfo,bob +mode=all", "user=bob", "= a"),
         ("who.groups=fin/part:assist", "who=cfo,bob", "user=cfo decision=reject", "Rejected"),
         ("who.groups=fin", "who=cfo*5 +mode=vote +passAt=weight~5", "user=cfo", "Completed"),
+        (
+            "who.groups=fin/part:assist",
+            "who.users=cfo,bob/asOne",
+            "user=cfo decision=reject",
+            "Rejected",
+        ),
+        ("who=ann,cfo", "who.groups=fin/asOne/part:lead", "user=cfo decision=reject", "Rejected"),
         ("who=cfo!assist", "who.groups=law +onEmpty=users(cfo),pass", "user=cfo", "Completed"),
     ] {
         for rules in [format!("{first} {second}"), format!("{second} {first}")] {
