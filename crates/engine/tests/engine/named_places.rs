@@ -12,15 +12,15 @@ fn before_carl(rules: &str, commands: &str) -> String {
 #[test]
 fn a_task_that_opens_again_asks_the_named_approver_who_had_not_decided() {
     let (raised, returned) = ("complete c user=carl $amount=900", "return c user=carl to=a");
-    for (deadline, ended, again) in [
-        ("", "complete a user=xan decision=reject", returned),
-        ("deadline=PT1M/reject", "complete a user=xan; wait 60000", returned),
-        ("deadline=PT1M/pass", "complete a user=xan; wait 60000", raised),
+    for (deadline, ended, again, then) in [
+        ("", "complete a user=xan decision=reject", returned, "= c"),
+        ("deadline=PT1M/reject", "complete a user=xan; wait 60000", returned, "= c"),
+        ("deadline=PT1M/pass", "complete a user=xan; wait 60000", raised, "Completed"),
     ] {
         let rules = format!("who=cfo +guarded=amount {deadline}");
         let acts = format!("add a user=cfo who=xan; {ended}; {again}; complete a user=xan");
         says(&before_carl(&rules, &acts), "= a");
-        says(&before_carl(&rules, &format!("{acts}; complete a user=cfo")), "= c");
+        says(&before_carl(&rules, &format!("{acts}; complete a user=cfo")), then);
     }
 }
 

@@ -521,7 +521,12 @@ fn somebody_who_is_named_twice_keeps_their_greater_say() {
             "user=cfo decision=reject",
             "Rejected",
         ),
-        ("who=ann,cfo", "who.groups=fin/asOne/part:lead", "user=cfo decision=reject", "Rejected"),
+        (
+            "who=ann,cfo",
+            "who.groups=fin/asOne/part:lead",
+            "user=cfo groups=fin decision=reject",
+            "Rejected",
+        ),
         ("who=cfo!assist", "who.groups=law +onEmpty=users(cfo),pass", "user=cfo", "Completed"),
     ] {
         for rules in [format!("{first} {second}"), format!("{second} {first}")] {
