@@ -127,15 +127,16 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
     true
 }
 
-/// True for a person who has the same part in a task as this work item.
+/// True for a person who has a named place in a task, with the same part as this work item.
 fn decides_beside(task: &Task, item: LocalId, user: &str) -> bool {
     let part = task.unit_of(item).map(|unit| unit.part);
     let alike = task.units.iter().filter(|unit| Some(unit.part) == part);
-    alike.flat_map(|unit| &unit.items).any(|id| people::has_part(&task.items[id], user))
+    let mut items = alike.flat_map(|unit| &unit.items).map(|id| &task.items[id]);
+    items.any(|it| it.added.is_none() && it.person() == Some(user) && people::has_part(it, user))
 }
 
-/// Makes a work item of a task that is about to open vacant, if its holder has left and the others
-/// do not decide without it. True if it did.
+/// Makes a work item of a task that is about to open vacant, if its holder has left or has another one,
+/// and the others do not decide without it. True if it did.
 pub(super) fn keep_place(
     ctx: &Ctx<'_>,
     element: ElementIndex,
@@ -147,11 +148,15 @@ pub(super) fn keep_place(
     let deciding = draft.units.iter().filter(|unit| unit.part != VotePart::Assist);
     let mut deciding = deciding.flat_map(|unit| &unit.items).map(|id| &draft.items[id]);
     let is_somebody_asked = deciding.any(|it| it.is_pending() && !has_left(it) && !is_vacant(it));
-    if !is_somebody_asked || !has_left(&draft.items[&item]) || !is_owed(rules, draft, item) {
+    let own = &draft.items[&item];
+    let check = own.owner().map(|it| Opening::of(element, draft, item).check(ctx, it));
+    let is_twice =
+        own.added.is_none() && matches!(check, Some(Err(Rejection::DuplicateApprover { .. })));
+    if !is_somebody_asked || !(has_left(own) || is_twice) || !is_owed(rules, draft, item) {
         return false;
     }
     let found = Arc::make_mut(draft.items.get_mut(&item).expect("it is in the draft"));
-    let seat = vacancy(found.owner().expect("its owner has left"));
+    let seat = vacancy(found.owner().expect("its owner may not have it"));
     found.assign(&assigned(AssignedHow::Reassigned, seat, None));
     found.state = ItemState::Waiting;
     true

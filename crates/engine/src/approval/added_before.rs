@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex, Mode};
 
+use super::vote;
 use crate::account::{self, Point, rests};
 use crate::ctx::Ctx;
 use crate::event::{ItemUnit, TaskData, VotePart};
@@ -67,11 +68,8 @@ pub(super) fn join(
 ) -> Vec<LocalId> {
     let mut joined = Vec::new();
     for approver in owed {
-        if let Some(own) = draft.items.values_mut().find(|it| is_for(it, &approver.person)) {
-            // Where one is enough, a named place would not be waited for.
-            if rules.mode == Mode::Any && own.is_pending() && own.added.is_none() {
-                Arc::make_mut(own).added = Some(approver.added.clone());
-            }
+        let own = draft.items.iter().find(|it| is_for(it.1, &approver.person)).map(|it| *it.0);
+        if own.is_some_and(|own| keep_own(rules, draft, own, approver)) {
             continue;
         }
         let id = LocalId(draft.items.keys().next_back().map_or(1, |it| it.0 + 1));
@@ -92,6 +90,29 @@ pub(super) fn join(
         joined.push(id);
     }
     joined
+}
+
+/// Lets the work item that somebody has already stand for their debt. False if it only assists: then it is removed.
+fn keep_own(rules: &Approval, draft: &mut Task, own: LocalId, approver: &AddedApprover) -> bool {
+    if draft.items[&own].added.is_some() || !draft.items[&own].is_pending() {
+        return true;
+    }
+    let assists = |unit: &ItemUnit| unit.part == VotePart::Assist;
+    if approver.part != VotePart::Assist && draft.unit_of(own).is_some_and(assists) {
+        draft.remove(own);
+        return false;
+    }
+    // Where another named participant is enough, a named place would not be waited for.
+    let counts = vote::counting_part(rules, draft);
+    let is_other =
+        |it: &ItemUnit| it.part == counts && !it.items.contains(&own) && !vote::is_added(draft, it);
+    if (counts == VotePart::Lead || rules.mode == Mode::Any) && draft.units.iter().any(is_other) {
+        draft
+            .items
+            .entry(own)
+            .and_modify(|it| Arc::make_mut(it).added = Some(approver.added.clone()));
+    }
+    true
 }
 
 /// They share the vote of the same person as before. If that person takes no part now, they get their own.

@@ -203,7 +203,7 @@ pub(crate) fn pass_open_items(ctx: &mut Ctx<'_>, id: LocalId) -> bool {
     if !vote::is_needed_after_open_items(rules, task) {
         return false;
     }
-    let open = task.open_items().map(|(item, it)| (item, it.data.assignee.clone()));
+    let open = task.open_items().map(|(item, it)| (item, it.owner().map(str::to_owned)));
     for (item, holder) in open.collect::<Vec<_>>() {
         change_item(ctx, item, ItemChange::Passed(Automatic::Deadline), holder.as_deref());
     }

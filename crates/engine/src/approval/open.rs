@@ -231,9 +231,7 @@ fn seated(ctx: &Ctx<'_>, element: ElementIndex, mut draft: Task, items: Vec<Loca
     };
     for &id in &items {
         if matches!(seat(&draft, id), Some(Err(_))) && !keep_place(ctx, element, &mut draft, id) {
-            draft.items.remove(&id);
-            draft.units.iter_mut().for_each(|unit| unit.items.retain(|it| *it != id));
-            draft.units.retain(|unit| !unit.items.is_empty());
+            draft.remove(id);
         }
     }
     for id in items {

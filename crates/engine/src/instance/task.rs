@@ -176,6 +176,13 @@ impl WorkItem {
 }
 
 impl Task {
+    /// Takes a work item out of a task that has not opened yet.
+    pub(crate) fn remove(&mut self, item: LocalId) {
+        self.items.remove(&item);
+        self.units.iter_mut().for_each(|unit| unit.items.retain(|it| *it != item));
+        self.units.retain(|unit| !unit.items.is_empty());
+    }
+
     /// This task with further work items, in these units.
     pub(crate) fn with(&self, items: &[NewItem], units: &[ItemUnit]) -> Self {
         let mut task = Self { units: units.to_vec(), ..self.clone() };

@@ -32,6 +32,8 @@ pub(super) enum GapKind {
     Lost,
     /// A variable is not set, or a group has no members.
     Empty,
+    /// An expression gives a blank text, or no group. That stops only a task that needs this participant.
+    Blank,
     /// Nothing is owed: the next leader decides, there is no leader so far up, or nobody had a task.
     Settled,
 }
@@ -47,6 +49,11 @@ impl Gap {
 
     pub(super) fn unknown_department(department: &str) -> Self {
         Self::new(GapKind::Lost, format!("the directory does not know the department {department}"))
+    }
+
+    /// True if a place has no person, not even one who has left.
+    pub(super) fn is_unfilled(&self) -> bool {
+        matches!(self.kind, GapKind::Lost | GapKind::Empty | GapKind::Blank)
     }
 
     /// True if somebody should have been asked. Then no rule approves for want of a person.

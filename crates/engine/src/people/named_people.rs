@@ -37,6 +37,16 @@ impl Names {
         self.gaps.iter().any(|gap| gap.kind == kind)
     }
 
+    /// True if somebody but this person may act. A group that the directory lacks may have members elsewhere.
+    fn has_other_than(&self, directory: &Directory, person: Option<&str>) -> bool {
+        let is_other = |user: &str| directory.is_active(user) && Some(user) != person;
+        self.users.iter().any(|it| is_other(it))
+            || self.groups.iter().any(|group| {
+                let mut members = directory.members(Belonging::Group, group).peekable();
+                members.peek().is_none() || members.any(is_other)
+            })
+    }
+
     /// True if somebody is missing, and nobody has taken the place.
     fn is_thinned(&self) -> bool {
         self.gaps.iter().any(|gap| gap.kind != GapKind::Settled)
@@ -95,8 +105,7 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
     let all = rules.participants.iter().map(|it| Ok((it, meant(desk, &it.who, it.as_one)?)));
     let all = all.collect::<Result<Vec<_>, CantFind>>()?;
     let initiator = desk.ctx.state().initiator().filter(|_| rules.on_self != OnSelf::Approve);
-    let may_decide = |user: &String| desk.directory.is_active(user) && Some(&**user) != initiator;
-    let has_somebody = |it: &Names| !it.groups.is_empty() || it.users.iter().any(may_decide);
+    let has_somebody = |it: &Names| it.has_other_than(&desk.directory, initiator);
     let has_lead = all.iter().any(|it| it.0.part == ParticipantPart::Lead && has_somebody(&it.1));
     let all_count = gaps::counts_everybody(rules) && !has_lead;
     let (mut named, mut lacks, mut lost_lead) = (Named::default(), Vec::new(), None);
@@ -106,21 +115,26 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
             found.users.retain(|user| desk.directory.is_active(user));
         }
         let (weight, part, at) = (participant.weight, participant.part, named.units.len());
-        let is_short = found.has(GapKind::Lost) || found.has(GapKind::Empty);
-        let is_gone = found.is_nobody() && (is_short || found.has(GapKind::Left));
-        if counts && (is_gone || (is_short && !participant.as_one)) {
-            lacks.push(Lack { weight, part, at, is_owed: true });
-        } else if is_gone && is_short && names_groups_or_users(&participant.who) {
+        let unfilled = found.gaps.iter().filter(|gap| gap.is_unfilled()).count();
+        let is_gone = found.is_nobody() && (unfilled > 0 || found.has(GapKind::Left));
+        let is_amiss = is_gone && (found.has(GapKind::Lost) || found.has(GapKind::Empty));
+        let owed = if participant.as_one { usize::from(is_gone) } else { unfilled };
+        if counts && owed > 0 {
+            lacks.extend((0..owed).map(|_| Lack { weight, part, at, is_owed: true }));
+        } else if is_amiss && names_groups_or_users(&participant.who) {
             lacks.push(Lack { weight, part, at, is_owed: false });
         }
         if is_gone && participant.part == ParticipantPart::Lead {
             lost_lead.get_or_insert(Lack { weight, part, at, is_owed: true });
         }
         let is_hers = participant.as_one && !found.is_nobody() && !has_somebody(&found);
-        if found.is_thinned() && (is_hers || part == ParticipantPart::Lead) {
+        let is_heir = |it: &Replaced| initiator.is_some() && it.1.as_deref() == initiator;
+        if (found.is_thinned() && (is_hers || part == ParticipantPart::Lead))
+            || found.replaced.iter().any(is_heir)
+        {
             named.left_to_initiator.push(part);
         }
-        if part == ParticipantPart::Assist && !(is_gone && is_short) {
+        if part == ParticipantPart::Assist && !is_amiss {
             // Nobody owes an opinion.
             found.gaps.iter_mut().for_each(|gap| gap.kind = GapKind::Settled);
             found.replaced.clear();
@@ -250,8 +264,8 @@ fn candidates(desk: &Desk<'_, '_>, task: &UserTask) -> Result<Named, CantFind> {
         unit.users = names(ctx, branch, &task.candidate_users).map_err(failed)?;
         unit.users.retain(is_there);
         unit.groups = names(ctx, branch, &task.candidate_groups).map_err(failed)?;
-        gaps.extend(unset(desk, &task.candidate_users)?);
-        gaps.extend(unset(desk, &task.candidate_groups)?);
+        gaps.extend(unset(desk, &task.candidate_users, true)?);
+        gaps.extend(unset(desk, &task.candidate_groups, false)?);
     }
     let has_somebody = !unit.is_everybody();
     let units = if has_somebody || !task.names_people() { vec![unit] } else { Vec::new() };
@@ -319,7 +333,8 @@ fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind
                 let gap = lacks_members(desk, Belonging::Group, group);
                 gap.map(|gap| gaps.push(gap)).is_none()
             });
-            Names { groups, gaps, ..Names::default() }
+            let Names { replaced, .. } = members(desk, Belonging::Group, texts)?;
+            Names { groups, gaps, replaced, ..Names::default() }
         }
         Who::Groups(texts) => members(desk, Belonging::Group, texts)?,
         Who::Roles(texts) => members(desk, Belonging::Role, texts)?,
@@ -341,7 +356,7 @@ fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind
         }
         Who::Resolver(name) => users(resolver::answer(desk, name)),
     };
-    found.gaps.append(&mut unset(desk, who.texts())?);
+    found.gaps.append(&mut unset(desk, who.texts(), matches!(who, Who::Users(_)))?);
     let mut seen = Vec::new();
     found.users.retain(|user| {
         let is_new = !seen.contains(user);
@@ -371,19 +386,17 @@ pub(super) fn evaluated(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Vec<Strin
 
 /// The expressions that give null or a blank text. They name somebody who is not found; an empty list
 /// names nobody.
-fn unset(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Vec<Gap>, CantFind> {
-    let is_unset = |value: &Value| match value {
-        Value::Null => true,
-        Value::String(names) => bpmn::split_names(names).next().is_none(),
-        _ => false,
-    };
+fn unset(desk: &Desk<'_, '_>, texts: &[Text], are_people: bool) -> Result<Vec<Gap>, CantFind> {
     let mut gaps = Vec::new();
     for text in texts {
-        if let Text::Expression(source) = text
-            && is_unset(&value(desk.ctx, desk.branch, source).map_err(failed)?)
-        {
-            gaps.push(Gap::new(GapKind::Empty, format!("`{}` is not set", source.source)));
-        }
+        let Text::Expression(source) = text else { continue };
+        let kind = match value(desk.ctx, desk.branch, source).map_err(failed)? {
+            Value::Null if are_people => GapKind::Empty,
+            Value::Null => GapKind::Blank,
+            Value::String(names) if bpmn::split_names(&names).next().is_none() => GapKind::Blank,
+            _ => continue,
+        };
+        gaps.push(Gap::new(kind, format!("`{}` is not set", source.source)));
     }
     Ok(gaps)
 }

@@ -82,3 +82,64 @@ fn delegated_work_escalates_to_the_manager_of_its_owner() {
                 delegate a user=cfo to=xan; wait 60000; complete a user=ceo";
     says(&before_carl("who=cfo deadline=PT1M/escalate", acts), "= c");
 }
+
+#[test]
+fn a_deadline_casts_no_vote_for_somebody_who_has_left() {
+    let rules = "who=ann,bob,cy +mode=vote +passAt=2 +order=sequential deadline=PT1M/pass";
+    for acts in ["person ann off", "complete a user=ann; person bob off"] {
+        says(&before_carl(rules, &format!("{acts}; wait 60000")), "NO_PARTICIPANT");
+    }
+}
+
+#[test]
+fn a_deadline_casts_the_vote_of_the_owner_of_delegated_work() {
+    let rules = "who=ann,bob,cy +mode=vote +passAt=2 +order=sequential deadline=PT1M/pass";
+    let acts = "delegate a user=ann to=hal; wait 60000; transfer a user=bob to=ann";
+    says(&before_carl(rules, acts), "DUPLICATE_APPROVER");
+}
+
+#[test]
+fn the_next_manager_does_not_stand_for_a_leaver_by_helping() {
+    let process = "start s -> a\nuser a who=ann who.leader=1 +mode=all -> e\nend e";
+    let acts = "person ann; person xan; person ceo; person tom leader=ceo; person ines leader=tom; \
+                start by=ines; add a user=tom who=xan at=before; delegate a user=ann to=ceo; \
+                person tom leader=ceo off; complete a user=xan; give-back a user=ceo; \
+                complete a user=ann";
+    says(&after(process, acts), "NO_PARTICIPANT");
+}
+
+/// Ann adds Xan and returns the request. The initiator then sets these variables.
+fn named_anew(rules: &str, variables: &str, commands: &str) -> String {
+    let acts = format!(
+        "start by=ines $x=[] $y=\"ann\"; add a user=ann who=xan; \
+         return a user=ann to=initiator resubmit=straight_back; complete s user=ines {variables}"
+    );
+    after(&format!("start s -> a\nuser a {rules} -> e\nend e"), &format!("{acts}; {commands}"))
+}
+
+#[test]
+fn an_added_approver_keeps_their_say_whatever_part_the_rules_give_them_later() {
+    let (xan, ann) = ("$x=\"xan\"", "complete a user=ann");
+    for rules in
+        ["who=ann,=x!assist", "who=ann,=x!assist +mode=all", "who=ann!lead,=x!lead +mode=all"]
+    {
+        says(&named_anew(rules, xan, ann), "= a");
+        says(&named_anew(rules, xan, "complete a user=xan decision=reject"), "finished Rejected");
+    }
+}
+
+#[test]
+fn nobody_removes_the_only_lead_for_having_added_them_before() {
+    let (rules, swapped) = ("who==y!lead,=x", "$y=\"xan\" $x=\"ann\"");
+    says(&named_anew(rules, swapped, "remove a user=ann who=xan"), "SIGN_NOT_REMOVABLE");
+}
+
+#[test]
+fn a_named_place_stays_when_its_task_opens_again_with_its_person_in_another() {
+    let process = "start s -> a\nuser a who=ann,bob,cy +mode=all +waitAll=true -> e\nend e";
+    let acts = "start by=ines; add a user=ann who=xan at=before; complete a user=xan decision=reject; \
+                transfer a user=bob to=ann; complete a user=ann; \
+                return a user=cy to=initiator resubmit=straight_back; complete s user=ines; \
+                retract a user=xan; complete a user=xan; complete a user=cy";
+    says(&after(process, acts), "NO_PARTICIPANT");
+}

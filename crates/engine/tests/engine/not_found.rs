@@ -69,6 +69,21 @@ fn an_expression_without_a_value_is_owed_whatever_it_names() {
 }
 
 #[test]
+fn a_blank_participant_does_not_stop_a_task_where_one_is_enough() {
+    for (rule, nothing) in [("users", "\"\""), ("groups", "null"), ("groups", "\"\"")] {
+        let acts = format!("{COMPANY}start $named={nothing}; complete a user=cfo");
+        says(&started(&format!("who=cfo who.{rule}==~named"), &acts), "finished Completed");
+    }
+}
+
+#[test]
+fn a_lead_group_of_the_initiator_alone_is_no_lead() {
+    let rules = "who.groups=own/asOne/part:lead who=ann,bob +mode=all +onSelf=superior";
+    let acts = "person ceo groups=own; person bob off; start by=ceo; complete a user=ann";
+    says(&started(rules, acts), "NO_PARTICIPANT");
+}
+
+#[test]
 fn the_initiator_is_owed_in_an_instance_that_has_none() {
     is_owed("who.initiator=true", "start");
     says(&started("who.initiator=true +onEmpty=pass", "start"), "finished Completed");
@@ -194,9 +209,14 @@ fn the_initiator_does_not_stand_for_those_who_shared_her_place() {
         "who.groups=heads/part:lead who=ann +onSelf=superior",
         "who=ann who.users=ines,bob/asOne +mode=all +onSelf=skip",
         "users=ines,=boss +onSelf=skip",
+        "who.groups=heads/asOne +onSelf=superior +onEmpty=pass",
+        "who.groups=heads/asOne who=ann +mode=all +onSelf=superior",
+        "who.groups=heads/asOne/part:lead who=ann +onSelf=superior",
     ] {
         says(&started(rules, people), "NO_PARTICIPANT");
     }
+    let above = "department it leader=bob; person bob leader=ines off; person ines; start by=ines";
+    says(&started("who.leadersOf=it who=ann +mode=all +onSelf=skip", above), "NO_PARTICIPANT");
 }
 
 #[test]
@@ -205,6 +225,8 @@ fn a_missing_place_in_a_vote_gets_one_vote_of_its_own() {
     let acts = format!("{COMPANY}start");
     let two_places = format!("{rules}(cfo) who.groups=tax/asOne");
     says(&started(&two_places, &acts), "NO_PARTICIPANT");
+    let listed = "who=ann who.groups=law,tax +mode=vote +passAt=50% +onEmpty=admins";
+    says(&started(listed, &format!("{acts}; complete a user=ann")), "= a");
     let refused = format!("{acts}; complete a user=ann decision=reject");
     says(&started(&format!("{rules}(cfo,ines)"), &refused), "finished Rejected");
 }

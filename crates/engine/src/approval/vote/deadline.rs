@@ -8,14 +8,15 @@ use super::{approved, counting_part, verdict};
 use crate::instance::{ItemState, Task};
 use crate::key::{LocalId, Millis};
 
-/// True if it is the turn of a work item whose people are gone, and the others can't decide without.
+/// True if it is the turn of a work item whose people are gone, and the others whose turn it is can't
+/// decide without.
 pub(crate) fn needs_one_who_is_gone(
     rules: &Approval,
     task: &Task,
     is_gone: impl Fn(LocalId) -> bool,
 ) -> bool {
     task.open_items().any(|(id, _)| is_gone(id))
-        && verdict(rules, &approved(task, |id, it| it.is_pending() && !is_gone(id))).is_none()
+        && verdict(rules, &approved(task, |id, it| it.is_open() && !is_gone(id))).is_none()
 }
 
 /// The open work items whose holders would have had to say `word` to end the task: one if one is enough.
