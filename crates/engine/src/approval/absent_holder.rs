@@ -34,11 +34,9 @@ pub(crate) fn assigned(how: AssignedHow, seat: Seat, note: Option<&str>) -> Assi
 /// Brings back a work item that its unit needs again. Its holder may have got another one in the task
 /// meanwhile. Then the place of a named participant is vacant.
 pub(super) fn needed_again(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId) {
-    let element = ctx.state().activity(id).expect("the task is open").element;
     let task = ctx.state().task(id).expect("the activity is a task");
-    let (found, opening) = (&task.items[&item], Opening::of(element, task, item));
-    let is_twice =
-        |it: &&str| matches!(opening.check(ctx, it), Err(Rejection::DuplicateApprover { .. }));
+    let found = &task.items[&item];
+    let is_twice = |user: &&str| task.items.values().any(|it| is_own(it, user));
     match found.owner().filter(is_twice).map(vacancy) {
         Some(_) if found.added.is_some() => {
             return change_item(ctx, item, ItemChange::Closed(ClosedHow::Removed), None);
@@ -132,7 +130,12 @@ fn decides_beside(task: &Task, item: LocalId, user: &str) -> bool {
     let part = task.unit_of(item).map(|unit| unit.part);
     let alike = task.units.iter().filter(|unit| Some(unit.part) == part);
     let mut items = alike.flat_map(|unit| &unit.items).map(|id| &task.items[id]);
-    items.any(|it| it.added.is_none() && it.person() == Some(user) && people::has_part(it, user))
+    items.any(|it| it.added.is_none() && is_own(it, user))
+}
+
+/// True for a person who owns or has decided a work item, and does not only help with it.
+fn is_own(item: &WorkItem, user: &str) -> bool {
+    item.person() == Some(user) && people::has_part(item, user)
 }
 
 /// Makes a work item of a task that is about to open vacant, if its holder has left or has another one,

@@ -92,18 +92,22 @@ pub(super) fn join(
     joined
 }
 
-/// Lets the work item that somebody has already stand for their debt. False if it only assists: then it is removed.
+/// Lets the work item that somebody has already stand for their debt. False if it has less say: then it is removed.
 fn keep_own(rules: &Approval, draft: &mut Task, own: LocalId, approver: &AddedApprover) -> bool {
     if draft.items[&own].added.is_some() || !draft.items[&own].is_pending() {
         return true;
     }
-    let assists = |unit: &ItemUnit| unit.part == VotePart::Assist;
-    if approver.part != VotePart::Assist && draft.unit_of(own).is_some_and(assists) {
+    let counts = vote::counting_part(rules, draft);
+    let has_less_say = |unit: &ItemUnit| match unit.part {
+        VotePart::Assist => approver.part != VotePart::Assist,
+        VotePart::Voter => approver.part == VotePart::Lead && counts == VotePart::Lead,
+        VotePart::Lead => false,
+    };
+    if draft.unit_of(own).is_some_and(has_less_say) {
         draft.remove(own);
         return false;
     }
     // Where another named participant is enough, a named place would not be waited for.
-    let counts = vote::counting_part(rules, draft);
     let is_other =
         |it: &ItemUnit| it.part == counts && !it.items.contains(&own) && !vote::is_added(draft, it);
     if (counts == VotePart::Lead || rules.mode == Mode::Any) && draft.units.iter().any(is_other) {

@@ -183,23 +183,16 @@ fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
         let words = format!("the directory does not know {last}, nor a leader above");
         return Gap::new(GapKind::Lost, words);
     };
-    let is_last = |leader: &Option<String>| leader.as_deref() == Some(last);
-    let leaders = || {
-        let of_people = directory.people.iter().map(|it| &it.1.leader);
-        directory.departments.values().map(|it| &it.leader).chain(of_people)
-    };
-    let leads = !chain.is_empty() || leaders().any(is_last);
+    let of_people = directory.people.iter().map(|it| &it.1.leader);
+    let mut leaders = directory.departments.values().map(|it| &it.leader).chain(of_people);
+    let leads = !chain.is_empty() || leaders.any(|it| it.as_deref() == Some(last));
     // Where only people name their leaders, the department of the head is a label.
     let department =
         known.department.as_deref().filter(|_| !leads || !directory.departments.is_empty());
-    department.and_then(|it| unknown_from(directory, it)).unwrap_or_else(|| {
-        // If the directory has leaders, the head of the company is one of them.
-        let is_head = leads || leaders().all(Option::is_none);
-        Gap::new(
-            if is_head { GapKind::Settled } else { GapKind::Lost },
-            format!("{last} has no leader"),
-        )
-    })
+    // The head of the company has no leader, but is one.
+    let kind = if leads { GapKind::Settled } else { GapKind::Lost };
+    let unknown = department.and_then(|it| unknown_from(directory, it));
+    unknown.unwrap_or_else(|| Gap::new(kind, format!("{last} has no leader")))
 }
 
 fn levels(level: u32) -> usize {

@@ -10,7 +10,7 @@ use expr::Value;
 use super::gaps::{self, Gap, GapKind};
 use super::{CantFind, Desk, UnitSpec, earlier_work, leaders, nobody_left, resolver};
 use crate::ctx::Ctx;
-use crate::data::evaluate::{name, names, names_in_order, optional, value};
+use crate::data::evaluate::{as_name, name, names, names_in_order, optional, value};
 use crate::directory::{Belonging, Directory};
 use crate::event::IncidentCode;
 use crate::key::LocalId;
@@ -209,6 +209,8 @@ fn make_up(
         }
         if passes || owed.is_empty() {
             return Ok(named);
+        } else if *fallback == OnEmpty::Reject {
+            break;
         }
     }
     let (count, node) = (lacks.len(), &desk.ctx.element(desk.element).id);
@@ -381,10 +383,12 @@ fn users_or(found: Vec<String>, kind: GapKind, words: &str) -> Names {
 }
 
 pub(super) fn evaluated(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Vec<String>, CantFind> {
-    names_in_order(desk.ctx, desk.branch, texts).map_err(failed)
+    let mut names = names_in_order(desk.ctx, desk.branch, texts).map_err(failed)?;
+    names.retain(|it| !it.is_empty());
+    Ok(names)
 }
 
-/// The expressions that give null or a blank text. They name somebody who is not found; an empty list
+/// The expressions that give null or a blank name. They name somebody who is not found; an empty list
 /// names nobody.
 fn unset(desk: &Desk<'_, '_>, texts: &[Text], are_people: bool) -> Result<Vec<Gap>, CantFind> {
     let mut gaps = Vec::new();
@@ -394,6 +398,9 @@ fn unset(desk: &Desk<'_, '_>, texts: &[Text], are_people: bool) -> Result<Vec<Ga
             Value::Null if are_people => GapKind::Empty,
             Value::Null => GapKind::Blank,
             Value::String(names) if bpmn::split_names(&names).next().is_none() => GapKind::Blank,
+            Value::List(names) if names.iter().any(|it| as_name(it).as_deref() == Some("")) => {
+                GapKind::Blank
+            }
             _ => continue,
         };
         gaps.push(Gap::new(kind, format!("`{}` is not set", source.source)));

@@ -11,6 +11,7 @@ use crate::data::{clock, form};
 use crate::event::{
     AssignedHow, Automatic, IncidentCode, ItemChange, ItemChanged, Purpose, TimerArmed, TimerFired,
 };
+use crate::instance::WorkItem;
 use crate::key::LocalId;
 use crate::people::{self, Opening, Seat};
 use crate::time::schedule::Schedule;
@@ -131,9 +132,10 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     let rules = approval::rules_of(ctx.model, activity);
     let was_over = due(ctx, branch, &rules.deadlines[index as usize])
         .is_ok_and(|it| it.due < activity.opened_at);
+    let speaks_for = if word.is_some() { WorkItem::is_pending } else { WorkItem::is_open };
     let had_no_time =
         (activity.visit > 1 && was_over).then_some("it was over before the task was opened again");
-    if let Some(why) = who_must_decide(ctx, task, rules).or(had_no_time) {
+    if let Some(why) = who_must_decide(ctx, task, rules, speaks_for).or(had_no_time) {
         let why = format!("its deadline approves it, and {why}");
         return trouble(ctx, task, IncidentCode::NoParticipant, &why);
     }
@@ -157,7 +159,12 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
 }
 
 /// Why silence is no approval of a task.
-fn who_must_decide(ctx: &Ctx<'_>, id: LocalId, rules: &Approval) -> Option<&'static str> {
+fn who_must_decide(
+    ctx: &Ctx<'_>,
+    id: LocalId,
+    rules: &Approval,
+    speaks_for: fn(&WorkItem) -> bool,
+) -> Option<&'static str> {
     let task = ctx.state().task(id)?;
     let returns = task.items.values().any(|it| vote::wants_return(rules, it));
     let element = ctx.state().activity(id)?.element;
@@ -168,7 +175,7 @@ fn who_must_decide(ctx: &Ctx<'_>, id: LocalId, rules: &Approval) -> Option<&'sta
         Some("somebody who has refused has not decided again")
     } else if lost_refusals::may_have_forgotten_one(ctx, id) {
         Some("somebody may have refused the earlier values")
-    } else if vote::needs_one_who_is_gone(rules, task, is_gone) {
+    } else if vote::needs_one_who_is_gone(rules, task, speaks_for, is_gone) {
         Some("it is the turn of somebody who has left or is not known")
     } else {
         None

@@ -143,3 +143,26 @@ fn a_named_place_stays_when_its_task_opens_again_with_its_person_in_another() {
                 retract a user=xan; complete a user=xan; complete a user=cy";
     says(&after(process, acts), "NO_PARTICIPANT");
 }
+
+#[test]
+fn the_word_of_a_deadline_does_not_approve_for_a_vacant_place() {
+    let process =
+        "start s -> a\nuser a who=ann,bob +mode=all deadline=PT1M/line/approve -> e\nend e";
+    says(&after(process, "person ann; person bob off; start; wait 60000"), "NO_PARTICIPANT");
+    says(&after(process, "person ann; person bob; start; wait 60000"), "finished Completed");
+}
+
+#[test]
+fn somebody_whom_the_lead_has_added_can_reject_although_the_rules_make_them_a_voter() {
+    let refused =
+        named_anew("who=ann!lead,=x", "$x=\"xan\"", "complete a user=xan decision=reject");
+    says(&refused, "finished Rejected");
+}
+
+#[test]
+fn an_added_approver_stays_while_helping_somebody_else() {
+    let acts = "add a user=ann who=xan at=after; complete a user=ann decision=reject; \
+                delegate a user=bob to=xan; retract a user=ann; give-back a user=xan; \
+                complete a user=ann; complete a user=bob";
+    says(&before_carl("who=ann,bob +mode=all +waitAll=true", acts), "= a");
+}

@@ -59,7 +59,7 @@ fn an_expression_without_a_value_is_owed_whatever_it_names() {
     for rule in ["users", "groups", "roles", "posts", "departments", "leadersOf"] {
         let participant = format!("who.{rule}==~named");
         for company in ["", COMPANY] {
-            for nothing in ["null", "\"\""] {
+            for nothing in ["null", "\"\"", "[\"\"]"] {
                 is_owed(&participant, &format!("{company}start by=ines $named={nothing}"));
             }
             let acts = format!("{company}start by=ines $named=[]; complete a user=cfo");
@@ -79,8 +79,15 @@ fn a_blank_participant_does_not_stop_a_task_where_one_is_enough() {
 #[test]
 fn a_lead_group_of_the_initiator_alone_is_no_lead() {
     let rules = "who.groups=own/asOne/part:lead who=ann,bob +mode=all +onSelf=superior";
-    let acts = "person ceo groups=own; person bob off; start by=ceo; complete a user=ann";
+    let acts =
+        "person ceo groups=own; person bob leader=ceo off; start by=ceo; complete a user=ann";
     says(&started(rules, acts), "NO_PARTICIPANT");
+}
+
+#[test]
+fn no_fallback_behind_reject_lets_the_others_decide() {
+    let rules = "who=cfo who.groups=law +mode=all +onEmpty=reject,pass";
+    says(&started(rules, &format!("{COMPANY}start")), "NO_PARTICIPANT");
 }
 
 #[test]
@@ -102,6 +109,7 @@ fn what_a_half_filled_directory_lacks_is_not_known() {
         ("person ines dept=sales; ", "department sales parent=co; person ines dept=sales; ");
     for (directory, participant) in [
         (only_people, "who.leader=1"),
+        (COMPANY, "who.leader=1"),
         (no_parent, "who.leader=1"),
         (no_parent, "who.leadersUpTo=top"),
         (no_parent, "who.leadersOf=sales"),
@@ -245,7 +253,7 @@ fn somebody_without_a_manager_is_the_head_only_if_they_lead() {
 #[test]
 fn an_assistant_who_has_left_stops_nothing() {
     for rules in ["who=ines +onSelf=skip", "who.leader=1 +onEmpty=pass"] {
-        let acts = "person ines; person bob off; start by=ines";
+        let acts = "person ines; person bob leader=ines off; start by=ines";
         says(&started(&format!("{rules} who=bob!assist"), acts), "finished Completed");
     }
 }

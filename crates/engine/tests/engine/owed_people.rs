@@ -483,8 +483,10 @@ fn a_temporary_step_at_a_repeated_task_is_asked_about_a_new_value_in_a_later_rou
 fn a_group_in_which_only_the_initiator_remains_does_not_pass() {
     for on_self in ["skip", "superior"] {
         let rules = format!("who.groups=fin +onSelf={on_self} +onEmpty=pass");
-        let printed =
-            last(&rules, "person ines groups=fin; person fay groups=fin off; start by=ines");
+        let printed = last(
+            &rules,
+            "person ines groups=fin; person fay groups=fin leader=ines off; start by=ines",
+        );
         assert!(printed.contains("fay has left, and onEmpty does not approve"), "{printed}");
     }
 }
@@ -493,7 +495,7 @@ fn a_group_in_which_only_the_initiator_remains_does_not_pass() {
 fn the_vote_of_a_superior_who_is_not_found_is_owed() {
     let acts = |people: &str| format!("person cfo; person x; {people}; start by=ines");
     let approved = |people: &str| format!("{}; complete a user=cfo", acts(people));
-    for lost in ["person m", "person ines leader=m; person m off"] {
+    for lost in ["person m", "person ines", "person ines leader=m; person m off"] {
         for rules in ["who=ines,cfo +mode=all", "who=ines!lead,cfo"] {
             says(&last(&format!("{rules} +onSelf=superior"), &acts(lost)), "NO_PARTICIPANT");
         }
@@ -501,7 +503,7 @@ fn the_vote_of_a_superior_who_is_not_found_is_owed() {
         says(&last(rules, &approved(lost)), "= a");
         says(&last("who=ines,cfo +onSelf=superior", &approved(lost)), "finished Completed");
     }
-    let head = approved("person ines");
+    let head = approved("person ines; person m leader=ines");
     says(&last("who=ines,cfo +mode=all +onSelf=superior", &head), "finished Completed");
 }
 

@@ -5,18 +5,19 @@ use std::sync::Arc;
 use bpmn::Approval;
 
 use super::{approved, counting_part, verdict};
-use crate::instance::{ItemState, Task};
+use crate::instance::{ItemState, Task, WorkItem};
 use crate::key::{LocalId, Millis};
 
-/// True if it is the turn of a work item whose people are gone, and the others whose turn it is can't
+/// True if the people of one of the work items that a deadline speaks for are gone, and the others of them can't
 /// decide without.
 pub(crate) fn needs_one_who_is_gone(
     rules: &Approval,
     task: &Task,
+    speaks_for: fn(&WorkItem) -> bool,
     is_gone: impl Fn(LocalId) -> bool,
 ) -> bool {
-    task.open_items().any(|(id, _)| is_gone(id))
-        && verdict(rules, &approved(task, |id, it| it.is_open() && !is_gone(id))).is_none()
+    task.items.iter().any(|(id, it)| speaks_for(it) && is_gone(*id))
+        && verdict(rules, &approved(task, |id, it| speaks_for(it) && !is_gone(id))).is_none()
 }
 
 /// The open work items whose holders would have had to say `word` to end the task: one if one is enough.
