@@ -158,6 +158,7 @@ const APPROVALS: Record<string, string> = {
   'approval-node-not-upstream': '审批规则指定的节点{}不在本任务之前。',
   'participant-kind-invalid': '每条审批人或抄送人规则必须用且只用一种方式指定人员。',
   'participants-missing': '这个任务要计票，但没有指定投票的人。',
+  'assignee-ignored': '这个节点已设置审批人，另外指定的办理人和候选人不起作用。',
   'weight-ignored': '这个节点按人数计票，权重不起作用。',
   'field-invalid': '字段权限不完整，或者互相矛盾。',
   'threshold-invalid': '通过或拒绝所需的票数没有填写、无法识别或超出范围。',

@@ -131,6 +131,7 @@ xml::rules! {
     PARTICIPANTS_MISSING Error "participants-missing" "A task counts the votes of participants, and names none who votes."
     FIELD_INVALID Error "field-invalid" "A field of a form has no name, no access, an access that it cannot have, or two of them."
     WEIGHT_IGNORED Notice "weight-ignored" "A participant has a weight, and the task counts people."
+    ASSIGNEE_IGNORED Notice "assignee-ignored" "A task has participants, so its assignee and candidates are not asked."
     LIST_UNCLEAR Notice "list-unclear" "A list has a Chinese separator or a semicolon, and would be wrong or ambiguous if it were split there."
     PAUSE_WITHOUT_RETRIES Notice "pause-without-retries" "A handler has a pause between its attempts, and makes only one."
     REWORK_NOT_BACK Error "rework-not-back" "A flow is marked as rework, but leads to a node that no token can have passed."

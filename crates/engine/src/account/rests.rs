@@ -118,7 +118,7 @@ pub(crate) fn of_vote(
 }
 
 /// The guarded or submitted variables because of which a node would get other people now, or would not be skipped.
-fn of_choice(
+pub(crate) fn of_choice(
     ctx: &Ctx<'_>,
     branch: LocalId,
     node: ElementIndex,

@@ -183,8 +183,9 @@ fn vacancy(user: &str) -> Seat {
 fn is_owed(rules: &Approval, task: &Task, item: LocalId) -> bool {
     let Some(unit) = task.unit_of(item) else { return false };
     let is_counted = unit.part == VotePart::Voter && counts_everybody(rules);
-    unit.part == vote::counting_part(rules, task)
-        && (is_counted || unit.items.len() > 1 || task.items[&item].added.is_some())
+    let is_added = task.items[&item].added.is_some() && unit.part != VotePart::Assist;
+    is_added
+        || (unit.part == vote::counting_part(rules, task) && (is_counted || unit.items.len() > 1))
 }
 
 /// Raises an incident if a work item is offered only to people who may not have it: they have left,

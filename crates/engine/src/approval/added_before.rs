@@ -68,7 +68,23 @@ pub(super) fn join(
 ) -> Vec<LocalId> {
     let mut joined = Vec::new();
     for approver in owed {
-        let own = draft.items.iter().find(|it| is_for(it.1, &approver.person)).map(|it| *it.0);
+        // Nobody stands in for a named participant and for themselves at once.
+        let is_stand_in = |it: &WorkItem| {
+            it.added.is_none()
+                && it.is_pending()
+                && it.substituted_from.is_some()
+                && it.owner().is_some()
+        };
+        for item in draft
+            .items
+            .values_mut()
+            .filter(|it| is_stand_in(it) && it.owner() == Some(&approver.person))
+        {
+            let item = Arc::make_mut(item);
+            item.data.assignee = item.substituted_from.take();
+        }
+        let is_own = |it: &WorkItem| is_for(it, &approver.person) && !is_stand_in(it);
+        let own = draft.items.iter().find(|it| is_own(it.1)).map(|it| *it.0);
         if own.is_some_and(|own| keep_own(rules, draft, own, approver)) {
             continue;
         }

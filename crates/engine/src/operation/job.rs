@@ -74,7 +74,7 @@ pub(crate) fn complete(
     }
     people::listener::keep(ctx, branch, named);
     if let Some(handler) = handler
-        && people::answered(ctx, branch, element, handler, &variables)
+        && people::answered(ctx, branch, element, (handler, since), &variables)
     {
         return Ok(());
     }

@@ -183,7 +183,7 @@ fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
         let words = format!("the directory does not know {last}, nor a leader above");
         return Gap::new(GapKind::Lost, words);
     };
-    let of_people = directory.people.iter().map(|it| &it.1.leader);
+    let of_people = directory.people.iter().filter(|it| it.0 != last).map(|it| &it.1.leader);
     let mut leaders = directory.departments.values().map(|it| &it.leader).chain(of_people);
     let leads = !chain.is_empty() || leaders.any(|it| it.as_deref() == Some(last));
     // Where only people name their leaders, the department of the head is a label.

@@ -37,7 +37,7 @@ pub(super) fn answer(desk: &Desk<'_, '_>, name: &str) -> Vec<String> {
 /// The names in an answer. None if it is no list of names.
 fn names(answer: &Value) -> Option<Vec<String>> {
     let Value::List(items) = answer else { return None };
-    items.iter().map(evaluate::as_name).collect()
+    items.iter().map(|it| evaluate::as_name(it).filter(|name| !name.is_empty())).collect()
 }
 
 /// The variable for the answer of a resolver. It is null once the answer must not be used again.
@@ -93,12 +93,13 @@ pub(crate) fn resolver_of(source: &bpmn::Element, handler: u32) -> Option<&str> 
     resolvers(task.rules()).nth(at)
 }
 
-/// Stores the answer of a resolver's job and continues. False if the job is not a resolver's.
+/// Stores the answer of a resolver's job and continues. If it is for values that have changed since the
+/// revision of the job, all resolvers are asked again. False if the job is not a resolver's.
 pub(crate) fn answered(
     ctx: &mut Ctx<'_>,
     branch: LocalId,
     element: ElementIndex,
-    handler: u32,
+    (handler, since): (u32, u64),
     variables: &Variables,
 ) -> bool {
     let Some(name) = resolver_of(ctx.element(element), handler) else { return false };
@@ -111,8 +112,12 @@ pub(crate) fn answered(
         ctx.park(branch, element, IncidentCode::NoParticipant, message);
         return true;
     };
-    let variables = Variables::from([(Arc::from(variable(name)), answer)]);
-    ctx.emit(LocalsSet { branch, variables });
+    if rests::of_choice(ctx, branch, element, since, false).is_empty() {
+        let variables = Variables::from([(Arc::from(variable(name)), answer)]);
+        ctx.emit(LocalsSet { branch, variables });
+    } else {
+        forget(ctx, branch, crate::back::rules_of(ctx, element));
+    }
     ctx.push(Move::Work { branch, element });
     true
 }

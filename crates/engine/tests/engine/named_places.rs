@@ -166,3 +166,41 @@ fn an_added_approver_stays_while_helping_somebody_else() {
                 complete a user=ann; complete a user=bob";
     says(&before_carl("who=ann,bob +mode=all +waitAll=true", acts), "= a");
 }
+
+#[test]
+fn somebody_whom_a_voter_has_added_beside_a_lead_stays_owed_after_leaving() {
+    let acts =
+        "add a user=ann who=xan at=after; person xan off; complete a user=ann; complete a user=lea";
+    says(&before_carl("who=lea!lead,ann", acts), "NO_PARTICIPANT");
+}
+
+#[test]
+fn a_substitute_does_not_settle_a_named_place_and_an_added_one_at_once() {
+    let process = |rules: &str| {
+        format!("start s -> a\nuser a {rules} +guarded=amount -> c\nuser c who=carl -> e\nend e")
+    };
+    let away = |to: &str| format!("person bob away={to}:0:100000000");
+    let raised = "complete c user=carl $amount=900; complete a user=dora";
+    let signed = format!(
+        "{}; start $amount=100; add a user=dora who=bob at=after; complete a user=dora; \
+         complete a user=bob; {raised}",
+        away("dora")
+    );
+    says(&after(&process("who=bob"), &signed), "= a");
+    let changed = format!(
+        "person dora; {}; start $amount=100; add a user=eve who=dora; complete a user=eve; \
+         complete a user=dora; {}; {raised}",
+        away("eve"),
+        away("dora")
+    );
+    says(&after(&process("who=bob +mode=all"), &changed), "= a");
+}
+
+#[test]
+fn an_assistant_who_has_left_does_not_stop_a_deadline() {
+    let rules = "who=ann,bob,asi!assist +mode=all +order=sequential deadline=PT1M/pass";
+    says(
+        &before_carl(rules, "person ann; person bob; person asi off; wait 60000; wait 60000"),
+        "= c",
+    );
+}

@@ -91,6 +91,23 @@ fn no_fallback_behind_reject_lets_the_others_decide() {
 }
 
 #[test]
+fn resolvers_are_asked_again_if_a_guarded_value_changes_while_one_is_at_work() {
+    let process = "start s -> f\nand f -> a, b
+        user a who.resolver=hr who.resolver=it +mode=all +guarded=amount -> j
+        user b who=bob -> j\nand j -> e\nend e";
+    let answer = |name: &str| format!("complete-job a attempt=1 $participants=[\"{name}\"]");
+    let (ann, cfo) = (answer("ann"), answer("cfo"));
+    let raised = "complete b user=bob $amount=9000";
+    for before in [String::new(), format!("activate a; {ann}; ")] {
+        let acts = format!("start $amount=1; {before}activate a; {raised}; {ann}");
+        says(&after(process, &acts), "resolver:hr");
+        let again = format!("{acts}; activate a; {cfo}; activate a; {cfo}; complete a user=cfo");
+        says(&after(process, &again), "finished Completed");
+    }
+    says(&after(process, &format!("start; activate a; {}", answer(""))), "NO_PARTICIPANT");
+}
+
+#[test]
 fn the_initiator_is_owed_in_an_instance_that_has_none() {
     is_owed("who.initiator=true", "start");
     says(&started("who.initiator=true +onEmpty=pass", "start"), "finished Completed");
@@ -110,6 +127,7 @@ fn what_a_half_filled_directory_lacks_is_not_known() {
     for (directory, participant) in [
         (only_people, "who.leader=1"),
         (COMPANY, "who.leader=1"),
+        ("person ines leader=ines; ", "who.leader=1"),
         (no_parent, "who.leader=1"),
         (no_parent, "who.leadersUpTo=top"),
         (no_parent, "who.leadersOf=sales"),

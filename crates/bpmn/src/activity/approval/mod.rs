@@ -97,6 +97,12 @@ pub(crate) fn read<'a>(
     if let Some(rules) = &mut rules {
         rules.has_split_fields = field::split_joined(context, spot, &mut rules.fields, others_said);
     }
+    if task.names_people() && rules.as_ref().is_some_and(|it| !it.participants.is_empty()) {
+        let message =
+            "The assignee and candidates are not asked, because the task has participants.";
+        let hint = "Name them in a participant element, or remove them.";
+        context.report(rules::ASSIGNEE_IGNORED, spot, message, hint);
+    }
     task.approval = rules.map(Box::new);
     named
 }

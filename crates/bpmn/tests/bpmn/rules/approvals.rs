@@ -124,6 +124,10 @@ fn vote_rows() -> Vec<(Expected, String)> {
         (&[("weight-ignored", "x")], weighted("mode='vote' passAt='50%'")),
         (&[("weight-ignored", "x")], weighted("mode='all'")),
         (&[("weight-ignored", "x")], weighted("")),
+        (
+            &[("assignee-ignored", "x")],
+            approval("").replacen("id='x'", "id='x' q:assignee='cfo'", 1),
+        ),
         (&[], weighted("mode='vote' passAt='weight 3'")),
         (&[], weighted("mode='vote' passAt='1' rejectAt='weight 3'")),
         (THRESHOLD, approval("mode='vote' passAt='2' rejectAt='0'")),

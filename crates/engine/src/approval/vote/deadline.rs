@@ -16,7 +16,9 @@ pub(crate) fn needs_one_who_is_gone(
     speaks_for: fn(&WorkItem) -> bool,
     is_gone: impl Fn(LocalId) -> bool,
 ) -> bool {
-    task.items.iter().any(|(id, it)| speaks_for(it) && is_gone(*id))
+    let counts = counting_part(rules, task);
+    let decides = |id| task.unit_of(id).is_some_and(|unit| unit.part == counts);
+    task.items.iter().any(|(id, it)| speaks_for(it) && decides(*id) && is_gone(*id))
         && verdict(rules, &approved(task, |id, it| speaks_for(it) && !is_gone(id))).is_none()
 }
 
