@@ -138,6 +138,24 @@ fn is_own(item: &WorkItem, user: &str) -> bool {
     item.person() == Some(user) && people::has_part(item, user)
 }
 
+/// Gives a work item of a task that opens again to the next leader, if its holder was a leader and has left.
+pub(super) fn pass_upward(
+    ctx: &Ctx<'_>,
+    (branch, element): (LocalId, ElementIndex),
+    draft: &mut Task,
+    item: LocalId,
+) {
+    let (found, rules) = (&draft.items[&item], crate::back::rules_of(ctx, element));
+    let leaver =
+        found.owner().filter(|it| found.added.is_none() && !ctx.library.directory().is_active(it));
+    let next = leaver.and_then(|it| people::next_leader(ctx, branch, element, rules, it));
+    if let Some(next) = next.filter(|it| Opening::of(element, draft, item).check(ctx, it).is_ok()) {
+        let found = Arc::make_mut(draft.items.get_mut(&item).expect("it is in the draft"));
+        let seat = Seat { assignee: Some(next), ..Seat::default() };
+        found.assign(&assigned(AssignedHow::Reassigned, seat, None));
+    }
+}
+
 /// Makes a work item of a task that is about to open vacant, if its holder has left or has another one,
 /// and the others do not decide without it. True if it did.
 pub(super) fn keep_place(

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex};
 
-use super::absent_holder::{keep_place, tell_if_nobody_can};
+use super::absent_holder::{keep_place, pass_upward, tell_if_nobody_can};
 use super::decide::{change_item, go_on, leave};
 use super::outdated_votes::{note_what_is_seen, what_changed};
 use super::{added_before, is_approval, vote};
@@ -204,7 +204,10 @@ fn asked_again(
         item.data = TaskData { assignee, candidate_users, candidate_groups, ..data.clone() };
     }
     let pending = draft.items.iter().filter(|(_, item)| item.is_pending()).map(|(id, _)| *id);
-    let pending = pending.collect();
+    let pending = Vec::from_iter(pending);
+    for item in &pending {
+        pass_upward(ctx, (branch, element), &mut draft, *item);
+    }
     let (before, draft) = (&draft, seated(ctx, element, draft.clone(), pending));
     let is_asked = draft.items.values().any(|item| item.is_pending());
     // The kept votes do not decide the task before anybody is asked.

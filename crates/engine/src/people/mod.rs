@@ -26,7 +26,7 @@ pub(crate) use earlier_work::is_submission;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bpmn::{Approval, ElementIndex, Mode, OnSelf, ParticipantPart};
+use bpmn::{Approval, ElementIndex, Mode, OnSelf, ParticipantPart, Veto};
 
 use crate::APPROVE;
 use crate::approval::{self, vote};
@@ -248,7 +248,8 @@ fn meant(
 }
 
 /// Keeps one unit of each person, because nobody votes twice in one task: the first of those in which
-/// they have the most say. A unit that they share with others counts if it has a greater part.
+/// they have the most say. A unit that they share with others counts if it has a greater part, but
+/// not in the place of a veto.
 fn one_unit_each(desk: &Desk<'_, '_>, units: &[UnitSpec]) -> Vec<UnitSpec> {
     let say = |unit: &UnitSpec| match unit.part {
         ParticipantPart::Assist => (0, 0),
@@ -267,11 +268,19 @@ fn one_unit_each(desk: &Desk<'_, '_>, units: &[UnitSpec]) -> Vec<UnitSpec> {
         unit.users.iter().any(|it| it == person)
             || groups.into_iter().any(|it| unit.groups.contains(it))
     };
+    let rules = crate::back::rules_of(desk.ctx, desk.element);
+    let has_veto = |unit: &UnitSpec, person: &str| {
+        unit.part != ParticipantPart::Assist
+            && (rules.veto == Veto::Everybody
+                || unit.inherits_veto
+                || vote::has_veto(rules, person))
+    };
     let shared = Vec::from_iter(units.iter().filter(|it| it.person().is_none()));
     let is_kept = |(at, unit): &(usize, &UnitSpec)| {
         unit.person().is_none_or(|person| {
             best[&Some(person)] == *at
-                && !shared.iter().any(|it| say(it).0 > say(unit).0 && shares(it, person))
+                && (has_veto(unit, person)
+                    || !shared.iter().any(|it| say(it).0 > say(unit).0 && shares(it, person)))
         })
     };
     units.iter().enumerate().filter(is_kept).map(|(_, unit)| unit.clone()).collect()

@@ -196,7 +196,7 @@ fn make_up(
         let passes = *fallback == OnEmpty::Pass && !named.gaps.iter().any(Gap::forbids_pass);
         while let Some(&&Lack { weight, part, at, .. }) = owed.last()
             && let Some((word, mut found)) =
-                nobody_left::stand_ins(desk, rules, fallback, &mut named)
+                nobody_left::stand_ins(desk, rules, fallback, part, &mut named)
         {
             // Where votes are counted, one place has one vote.
             if is_counted {

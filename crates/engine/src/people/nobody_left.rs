@@ -27,7 +27,9 @@ pub(super) fn fill(
     let node = &desk.ctx.element(desk.element).id;
     let mut why = why_nobody(desk, rules, &named);
     for fallback in &rules.on_empty {
-        if let Some((word, found)) = stand_ins(desk, rules, fallback, &mut named) {
+        if let Some((word, found)) =
+            stand_ins(desk, rules, fallback, ParticipantPart::Voter, &mut named)
+        {
             named.units.splice(0..0, found);
             return Ok(Found { units: named.units, fallback: Some(word), ..Found::default() });
         }
@@ -90,12 +92,13 @@ fn why_nobody(desk: &Desk<'_, '_>, rules: &Approval, named: &Named) -> String {
     }
 }
 
-/// The units that a fallback brings, with its word. None if it brings nobody. Whom it means and does
+/// The units that a fallback brings for a part, with its word. None if it brings nobody. Whom it means and does
 /// not find is added to the gaps.
 pub(super) fn stand_ins(
     desk: &Desk<'_, '_>,
     rules: &Approval,
     fallback: &OnEmpty,
+    part: ParticipantPart,
     named: &mut Named,
 ) -> Option<(&'static str, Vec<UnitSpec>)> {
     let (word, users) = match fallback {
@@ -112,17 +115,16 @@ pub(super) fn stand_ins(
         }
         OnEmpty::Pass | OnEmpty::Reject | OnEmpty::Incident => return None,
     };
-    let may = users.into_iter().filter(|user| may_decide(desk, rules, &named.units, user));
+    let has_place =
+        |user: &str| named.units.iter().any(|it| it.part == part && it.person() == Some(user));
+    let may = users.into_iter().filter(|user| may_decide(desk, rules, user) && !has_place(user));
     let found: Vec<UnitSpec> = may.map(|user| stand_in(vec![user], Vec::new())).collect();
     (!found.is_empty()).then_some((word, found))
 }
 
-/// True for a person who may decide and does not decide already.
-fn may_decide(desk: &Desk<'_, '_>, rules: &Approval, units: &[UnitSpec], user: &str) -> bool {
+fn may_decide(desk: &Desk<'_, '_>, rules: &Approval, user: &str) -> bool {
     let is_own_request = desk.ctx.state().initiator() == Some(user);
-    desk.directory.is_active(user)
-        && !(is_own_request && rules.on_self != OnSelf::Approve)
-        && units.iter().all(|it| it.person() != Some(user) || it.part == ParticipantPart::Assist)
+    desk.directory.is_active(user) && !(is_own_request && rules.on_self != OnSelf::Approve)
 }
 
 fn outright(desk: &Desk<'_, '_>, word: &'static str, decision: &str) -> Result<Found, CantFind> {

@@ -204,3 +204,20 @@ fn an_assistant_who_has_left_does_not_stop_a_deadline() {
         "= c",
     );
 }
+
+#[test]
+fn a_deadline_does_not_approve_for_a_leaver_whom_a_voter_has_added_beside_a_lead() {
+    let acts = "add a user=bob who=xan; person xan off; complete a user=ann; wait 60000";
+    says(&before_carl("who=ann!lead,bob deadline=PT1M/pass", acts), "NO_PARTICIPANT");
+}
+
+#[test]
+fn a_return_asks_the_next_manager_for_one_who_has_left() {
+    let process =
+        "start s -> a\nuser a who.leadersUpTo=2 +mode=all -> c\nuser c who=carl -> e\nend e";
+    let acts = "person ceo; person cfo leader=ceo; person tom leader=cfo; person ines leader=tom; \
+                start by=ines; complete a user=tom; complete a user=cfo; person cfo leader=ceo off; \
+                return c user=carl to=a; complete a user=tom";
+    says(&after(process, acts), "= a");
+    says(&after(process, &format!("{acts}; complete a user=ceo")), "= c");
+}

@@ -529,6 +529,13 @@ fn somebody_who_is_named_twice_keeps_their_greater_say() {
             "user=cfo groups=fin decision=reject",
             "Rejected",
         ),
+        ("who=ann,cfo", "who.groups=law/part:lead +onEmpty=superior,pass", "user=ann", "= a"),
+        (
+            "who=ann,bob +veto=ann",
+            "who.groups=fin/asOne/part:lead",
+            "user=ann decision=reject",
+            "Rejected",
+        ),
         ("who=cfo!assist", "who.groups=law +onEmpty=users(cfo),pass", "user=cfo", "Completed"),
     ] {
         for rules in [format!("{first} {second}"), format!("{second} {first}")] {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bpmn::Approval;
 
 use super::{approved, counting_part, verdict};
+use crate::event::VotePart;
 use crate::instance::{ItemState, Task, WorkItem};
 use crate::key::{LocalId, Millis};
 
@@ -16,8 +17,7 @@ pub(crate) fn needs_one_who_is_gone(
     speaks_for: fn(&WorkItem) -> bool,
     is_gone: impl Fn(LocalId) -> bool,
 ) -> bool {
-    let counts = counting_part(rules, task);
-    let decides = |id| task.unit_of(id).is_some_and(|unit| unit.part == counts);
+    let decides = |id| task.unit_of(id).is_some_and(|unit| unit.part != VotePart::Assist);
     task.items.iter().any(|(id, it)| speaks_for(it) && decides(*id) && is_gone(*id))
         && verdict(rules, &approved(task, |id, it| speaks_for(it) && !is_gone(id))).is_none()
 }
