@@ -138,7 +138,8 @@ fn is_own(item: &WorkItem, user: &str) -> bool {
     item.person() == Some(user) && people::has_part(item, user)
 }
 
-/// Gives a work item of a task that opens again to the next leader, if its holder was a leader and has left.
+/// Gives a work item of a task that opens again to the next leader, if its holder was a leader and has left. If
+/// that one decides already, one vote stands for both.
 pub(super) fn pass_upward(
     ctx: &Ctx<'_>,
     (branch, element): (LocalId, ElementIndex),
@@ -149,7 +150,10 @@ pub(super) fn pass_upward(
     let leaver =
         found.owner().filter(|it| found.added.is_none() && !ctx.library.directory().is_active(it));
     let next = leaver.and_then(|it| people::next_leader(ctx, branch, element, rules, it));
-    if let Some(next) = next.filter(|it| Opening::of(element, draft, item).check(ctx, it).is_ok()) {
+    let Some(next) = next else { return };
+    if decides_beside(draft, item, &next) {
+        draft.remove(item);
+    } else if Opening::of(element, draft, item).check(ctx, &next).is_ok() {
         let found = Arc::make_mut(draft.items.get_mut(&item).expect("it is in the draft"));
         let seat = Seat { assignee: Some(next), ..Seat::default() };
         found.assign(&assigned(AssignedHow::Reassigned, seat, None));

@@ -68,21 +68,7 @@ pub(super) fn join(
 ) -> Vec<LocalId> {
     let mut joined = Vec::new();
     for approver in owed {
-        // Nobody stands in for a named participant and for themselves at once.
-        let is_stand_in = |it: &WorkItem| {
-            it.added.is_none()
-                && it.is_pending()
-                && it.substituted_from.is_some()
-                && it.owner().is_some()
-        };
-        for item in draft
-            .items
-            .values_mut()
-            .filter(|it| is_stand_in(it) && it.owner() == Some(&approver.person))
-        {
-            let item = Arc::make_mut(item);
-            item.data.assignee = item.substituted_from.take();
-        }
+        let approver = &without_double_duty(draft, approver.clone());
         let is_own = |it: &WorkItem| is_for(it, &approver.person) && !is_stand_in(it);
         let own = draft.items.iter().find(|it| is_own(it.1)).map(|it| *it.0);
         if own.is_some_and(|own| keep_own(rules, draft, own, approver)) {
@@ -106,6 +92,27 @@ pub(super) fn join(
         joined.push(id);
     }
     joined
+}
+
+/// Nobody is the substitute in one place and has another. The place goes back to the absent person.
+fn without_double_duty(draft: &mut Task, mut approver: AddedApprover) -> AddedApprover {
+    let is_named = |it: &WorkItem| it.added.is_none() && it.owner() == Some(&approver.person);
+    let Some(named) = draft.items.values_mut().find(|it| is_named(it)) else { return approver };
+    if is_stand_in(named) {
+        let named = Arc::make_mut(named);
+        named.data.assignee = named.substituted_from.take();
+    } else if let Some(absent) = approver.substituted_from.take() {
+        approver.person = absent;
+    }
+    approver
+}
+
+/// True for a named place that a substitute has yet to decide.
+fn is_stand_in(item: &WorkItem) -> bool {
+    item.added.is_none()
+        && item.is_pending()
+        && item.substituted_from.is_some()
+        && item.owner().is_some()
 }
 
 /// Lets the work item that somebody has already stand for their debt. False if it has less say: then it is removed.

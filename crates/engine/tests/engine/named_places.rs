@@ -194,6 +194,12 @@ fn a_substitute_does_not_settle_a_named_place_and_an_added_one_at_once() {
         away("dora")
     );
     says(&after(&process("who=bob +mode=all"), &changed), "= a");
+    let swapped = format!(
+        "person dora away=eve:0:100000000; start $amount=100; person dora; {}; \
+         add a user=eve who=bob; complete a user=eve; complete a user=dora; person bob; {raised}",
+        away("dora")
+    );
+    says(&after(&process("who=dora"), &swapped), "= a");
 }
 
 #[test]
@@ -220,4 +226,9 @@ fn a_return_asks_the_next_manager_for_one_who_has_left() {
                 return c user=carl to=a; complete a user=tom";
     says(&after(process, acts), "= a");
     says(&after(process, &format!("{acts}; complete a user=ceo")), "= c");
+    let lower = acts.replace("person cfo leader=ceo off", "person tom leader=cfo off");
+    says(
+        &after(process, &lower.replace("to=a; complete a user=tom", "to=a; complete a user=cfo")),
+        "= c",
+    );
 }
