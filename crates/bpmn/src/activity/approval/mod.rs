@@ -67,7 +67,7 @@ pub(crate) fn read<'a>(
     task: &mut UserTask,
 ) -> Vec<Named<'a>> {
     let mut named = Vec::new();
-    let mut rules: Option<Approval> = None;
+    let (mut rules, errors): (Option<Approval>, _) = (None, context.errors);
     let (mut has_approval, mut has_return, mut others_said) = (false, false, false);
     for extension in extensions(node) {
         let name = extension.tag_name();
@@ -97,7 +97,9 @@ pub(crate) fn read<'a>(
     if let Some(rules) = &mut rules {
         rules.has_split_fields = field::split_joined(context, spot, &mut rules.fields, others_said);
     }
-    if task.names_people() && rules.as_ref().is_some_and(|it| !it.participants.is_empty()) {
+    // Whom wrong rules would ask is not known.
+    let asks = |it: &Approval| !it.participants.is_empty() && context.errors == errors;
+    if task.names_people() && rules.as_ref().is_some_and(asks) {
         let message =
             "The assignee and candidates are not asked, because the task has participants.";
         let hint = "Name them in a participant element, or remove them.";

@@ -125,6 +125,10 @@ fn vote_rows() -> Vec<(Expected, String)> {
         (&[("weight-ignored", "x")], weighted("mode='all'")),
         (&[("weight-ignored", "x")], weighted("")),
         (
+            THRESHOLD,
+            approval("mode='vote' passAt='some'").replacen("id='x'", "id='x' q:assignee='cfo'", 1),
+        ),
+        (
             &[("assignee-ignored", "x")],
             approval("").replacen("id='x'", "id='x' q:assignee='cfo'", 1),
         ),
