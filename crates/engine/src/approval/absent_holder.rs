@@ -139,7 +139,7 @@ fn is_own(item: &WorkItem, user: &str) -> bool {
 }
 
 /// Gives a work item of a task that opens again to the next leader, if its holder was a leader and has left. If
-/// that one decides already, one vote stands for both.
+/// that one decides already, one vote stands for both, unless a veto or the place of somebody else would get lost.
 pub(super) fn pass_upward(
     ctx: &Ctx<'_>,
     (branch, element): (LocalId, ElementIndex),
@@ -151,7 +151,10 @@ pub(super) fn pass_upward(
         found.owner().filter(|it| found.added.is_none() && !ctx.library.directory().is_active(it));
     let next = leaver.and_then(|it| people::next_leader(ctx, branch, element, rules, it));
     let Some(next) = next else { return };
-    if decides_beside(draft, item, &next) {
+    if decides_beside(draft, item, &next)
+        && !found.has_veto
+        && !people::mean_more_than(ctx, (branch, element), rules, draft)
+    {
         draft.remove(item);
     } else if Opening::of(element, draft, item).check(ctx, &next).is_ok() {
         let found = Arc::make_mut(draft.items.get_mut(&item).expect("it is in the draft"));

@@ -232,3 +232,20 @@ fn a_return_asks_the_next_manager_for_one_who_has_left() {
         "= c",
     );
 }
+
+#[test]
+fn a_return_does_not_merge_the_place_of_a_manager_with_that_of_somebody_else() {
+    let process =
+        "start s -> a\nuser a who=cfo who.leader=1 +mode=all -> c\nuser c who=carl -> e\nend e";
+    let people = "person ceo; person tom leader=ceo; person ines leader=tom";
+    for handed in [
+        "person cfo away=ceo:0:100000000; start by=ines",
+        "person cfo; start by=ines; transfer a user=cfo to=ceo",
+    ] {
+        let acts = format!(
+            "{people}; {handed}; complete a user=tom; complete a user=ceo; \
+             person tom leader=ceo off; return c user=carl to=a; complete a user=ceo"
+        );
+        says(&after(process, &acts), "NO_PARTICIPANT");
+    }
+}
