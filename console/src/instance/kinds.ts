@@ -159,6 +159,7 @@ export const KINDS: Record<string, Said> = {
   'task.escalated': ['Task escalated', '上报'],
   'task.follow_up_set': ['Follow-up set', '设定跟进时间'],
   'task.handed_over': ['Task handed over', '交接'],
+  'task.inherited': ['Also decides for somebody who has left', '兼代离职人员审批'],
   'task.named': ['Task named', '设定待办名称'],
   'task.opened': ['Task created', '产生待办'],
   'task.read': ['Task read', '已读'],

@@ -95,6 +95,8 @@ pub enum Lapse {
     ChangeUnnoticed,
     /// Where all must approve, the first approval decides.
     OneVoteForAll,
+    /// Where all must approve, the others decide without somebody who has left.
+    LeaverDropped,
     /// A move does not wait for the answer of work that is under way, although it promises a refund.
     AnswerNotAwaited,
     /// The key of a request does not depend on its data.

@@ -1,7 +1,7 @@
 //! Finds what passed visits still owe. It counts by itself, and shares no code with the moves that
 //! it checks.
 
-use bpmn::{Approval, Mode, ReturnStrategy, Threshold};
+use bpmn::{Approval, ElementIndex, Mode, ReturnStrategy, Threshold};
 
 use super::words::{self, is_approval};
 use super::{Entry, waivers};
@@ -43,7 +43,11 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
             add(DebtKind::Word, vote.revision, vec![vote.operator.clone()], vec![word.to_owned()]);
         }
     }
-    if let Some(people) = done.vote.as_deref().and_then(|task| unapproved(rules, task, done)) {
+    let mut people = done.vote.as_deref().and_then(|task| unapproved(rules, task, done));
+    for person in dropped(state, (spot.branch, visit.element), rules, done.revision) {
+        people.get_or_insert_default().push(person.to_owned());
+    }
+    if let Some(people) = people {
         add(DebtKind::Decision, done.revision, people, Vec::new());
     }
     // A plan and a preview take the signatures as given.
@@ -52,6 +56,19 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
     {
         add(DebtKind::Signature, done.revision, people, Vec::new());
     }
+}
+
+/// The people whose places a node had lost by a revision, and without whom it passes more easily.
+pub(crate) fn dropped<'s>(
+    state: &'s Instance,
+    site: (LocalId, ElementIndex),
+    rules: &Approval,
+    until: u64,
+) -> impl Iterator<Item = &'s str> {
+    let all_count =
+        matches!(rules.mode, Mode::All | Mode::Vote { pass_at: Threshold::Ratio(_), .. });
+    let needed = state.lost_places(site).filter(move |it| it.was_decisive || all_count);
+    needed.filter(move |it| it.at <= until).map(|it| it.person.as_str())
 }
 
 /// True if a fork was joined while a task in one of its branches was not decided, and no
@@ -124,10 +141,17 @@ fn unapproved(rules: &Approval, task: &Task, done: &Done) -> Option<Vec<String>>
         of(if has_lead { VotePart::Lead } else { VotePart::Voter }).collect();
     let yes: Vec<&ItemUnit> =
         units.iter().copied().filter(|it| items_of(task, it).all(approves)).collect();
-    let count = |units: &[&ItemUnit]| units.len() as u64;
     let keeps_returns = rules.back.strategy == ReturnStrategy::LastSubmitter;
     let needs_all =
         rules.mode == Mode::All || (rules.mode == Mode::Any && rules.participants.is_empty());
+    let carry = |units: &[&ItemUnit], yes: &[&ItemUnit]| match rules.mode {
+        Mode::All if !has_lead => yes.len() == units.len(),
+        Mode::Vote { pass_at, .. } if !has_lead => reaches(yes, units, pass_at),
+        _ => !yes.is_empty(),
+    };
+    let is_named = |unit: &&ItemUnit| items_of(task, unit).any(|it| it.added.is_none());
+    let [named, named_yes] =
+        [&units, &yes].map(|it| Vec::from_iter(it.iter().copied().filter(is_named)));
     let is_enough = match rules.mode {
         _ if units.is_empty() => true,
         // The file says that a return does not count if the last named participant approves.
@@ -142,15 +166,8 @@ fn unapproved(rules: &Approval, task: &Task, done: &Done) -> Option<Vec<String>>
                 && spoken.max_by_key(|it| it.0).is_none_or(|it| !returns(it.1))
                 && units.iter().all(|it| yes.contains(it) || items_of(task, it).any(returns))
         }
-        Mode::All if !has_lead => yes.len() == units.len(),
-        Mode::Vote { pass_at, .. } if !has_lead => match pass_at {
-            Threshold::Count(wanted) => count(&yes) >= u64::from(wanted),
-            Threshold::Ratio(wanted) => count(&yes) * 10_000 >= u64::from(wanted) * count(&units),
-            Threshold::Weight(wanted) => {
-                yes.iter().map(|it| u64::from(it.weight)).sum::<u64>() >= u64::from(wanted)
-            }
-        },
-        _ => !yes.is_empty(),
+        // An added approver never makes up for a named one.
+        _ => carry(&units, &yes) && (named.is_empty() || carry(&named, &named_yes)),
     };
     let has_refused = |unit: &ItemUnit| {
         items_of(task, unit)
@@ -164,6 +181,17 @@ fn unapproved(rules: &Approval, task: &Task, done: &Done) -> Option<Vec<String>>
         );
     }
     (!is_enough || !missing.is_empty()).then_some(missing)
+}
+
+fn reaches(yes: &[&ItemUnit], all: &[&ItemUnit], threshold: Threshold) -> bool {
+    let count = |units: &[&ItemUnit]| units.len() as u64;
+    match threshold {
+        Threshold::Count(wanted) => count(yes) >= u64::from(wanted),
+        Threshold::Ratio(wanted) => count(yes) * 10_000 >= u64::from(wanted) * count(all),
+        Threshold::Weight(wanted) => {
+            yes.iter().map(|it| u64::from(it.weight)).sum::<u64>() >= u64::from(wanted)
+        }
+    }
 }
 
 /// The people who count as having approved without the signature that the node asks for.

@@ -30,7 +30,7 @@ pub(crate) mod called;
 pub(crate) mod refused_ends;
 pub(crate) mod elsewhere;
 pub(crate) mod open_work;
-mod debts;
+pub(crate) mod debts;
 mod dropped;
 pub(crate) mod recount;
 pub(crate) mod last_check;

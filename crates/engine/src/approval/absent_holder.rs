@@ -10,11 +10,13 @@ use bpmn::{Approval, ElementIndex};
 use super::decide::{change_item, task_and_rules};
 use super::vote;
 use crate::ctx::Ctx;
-use crate::event::{Assigned, AssignedHow, ClosedHow, IncidentCode, ItemChange, VotePart};
+use crate::event::{
+    Assigned, AssignedHow, ClosedHow, IncidentCode, Inheritance, ItemChange, VotePart,
+};
 use crate::instance::{ItemState, Task, WorkItem};
 use crate::key::LocalId;
 use crate::people::gaps::{PARTICIPANT_MISSING, counts_everybody};
-use crate::people::{self, Opening, Seat};
+use crate::people::{self, Heir, Opening, Seat};
 use crate::rejection::Rejection;
 
 /// A new holder for a work item: the person who may have it now.
@@ -76,25 +78,26 @@ pub(crate) fn turn_comes(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId) -> bool 
     }
 }
 
-/// It is the turn of a person who may not act any more. The next leader takes the place of a leader.
+/// It is the turn of a person who may not act any more. An heir takes the place, if there is one.
 /// Otherwise the work item becomes vacant, or is removed if the others can decide without it. True
 /// if the turn goes on to others.
 fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool {
     let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
     let activity = ctx.state().activity(id).expect("the task is open");
     let (branch, element) = (activity.branch, activity.element);
-    let is_named = task.items[&item].added.is_none();
-    let next = people::next_leader(ctx, branch, element, rules, user).filter(|_| is_named);
-    let next = next.map(|next| (Opening::of(element, task, item).seat(ctx, &next), next));
+    let heir = heir_of(ctx, (branch, element), rules, &task.items[&item]);
+    let seat =
+        heir.as_ref().and_then(|it| Opening::of(element, task, item).seat(ctx, &it.user).ok());
+    let inherited =
+        heir.as_ref().and_then(|it| inheritance(ctx, (branch, element), (task, item), it));
     let after = task.with_state(item, ItemState::Closed(ClosedHow::Removed));
     let others_can = vote::can_go_on(rules, task, &after);
     let removed = ItemChange::Closed(ClosedHow::Removed);
-    let message = match next {
-        Some((Ok(seat), next)) => {
-            let message = people::next_decides(user, &next);
-            let assigned = assigned(AssignedHow::Reassigned, seat, Some(&message));
+    let message = match (heir, seat, inherited) {
+        (Some(heir), Some(seat), _) => {
+            let assigned = assigned(AssignedHow::Reassigned, seat, Some(&heir.why));
             change_item(ctx, item, ItemChange::Assigned(assigned), None);
-            ctx.warn(PARTICIPANT_MISSING, Some(element), message);
+            ctx.warn(PARTICIPANT_MISSING, Some(element), heir.why);
             return false;
         }
         _ if !others_can => {
@@ -105,9 +108,10 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
             ctx.raise(Some(id), branch, element, IncidentCode::NoParticipant, message);
             return false;
         }
-        Some((_, next)) if decides_beside(task, item, &next) => {
+        (Some(heir), _, Some((own, what))) => {
             change_item(ctx, item, removed, None);
-            people::next_decides(user, &next)
+            change_item(ctx, own, ItemChange::Inherited(what), None);
+            heir.why
         }
         _ if is_owed(rules, task, item) => {
             let message = format!("{user} has left; somebody has to decide in that place");
@@ -125,12 +129,48 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
     true
 }
 
-/// True for a person who has a named place in a task, with the same part as this work item.
-fn decides_beside(task: &Task, item: LocalId, user: &str) -> bool {
-    let part = task.unit_of(item).map(|unit| unit.part);
-    let alike = task.units.iter().filter(|unit| Some(unit.part) == part);
-    let mut items = alike.flat_map(|unit| &unit.items).map(|id| &task.items[id]);
-    items.any(|it| it.added.is_none() && is_own(it, user))
+/// Who takes over a work item whose owner has left: the person whom that one stood in for, or the next leader.
+fn heir_of(
+    ctx: &Ctx<'_>,
+    site: (LocalId, ElementIndex),
+    rules: &Approval,
+    item: &WorkItem,
+) -> Option<Heir> {
+    let directory = ctx.library.directory();
+    let leaver = item.owner().filter(|it| !directory.is_active(it))?;
+    if let Some(user) = item.substituted_from.clone().filter(|it| directory.is_active(it)) {
+        let why = format!("{leaver} has left, so the work goes back to {user}");
+        return Some(Heir { user, why, is_meant_twice: false });
+    }
+    people::next_leader(ctx, site, rules, leaver).filter(|_| item.added.is_none())
+}
+
+/// The work item of an heir whose vote can stand for this one too, and what it inherits. Where the place is owed,
+/// the rules must mean the heir twice, and no more places than remain. So nobody approves once for a leader and
+/// for a third person.
+fn inheritance(
+    ctx: &Ctx<'_>,
+    site: (LocalId, ElementIndex),
+    (task, item): (&Task, LocalId),
+    heir: &Heir,
+) -> Option<(LocalId, Inheritance)> {
+    let (rules, part) = (crate::back::rules_of(ctx, site.1), task.unit_of(item)?.part);
+    let alike = task.units.iter().filter(|it| it.part == part).flat_map(|it| &it.items);
+    let named = alike.map(|id| (*id, &*task.items[id])).filter(|(id, it)| {
+        *id != item && it.added.is_none() && it.state != ItemState::Closed(ClosedHow::Removed)
+    });
+    let (id, own) = named.clone().find(|it| is_own(it.1, &heir.user))?;
+    let are_enough = || {
+        let remain = named.count() + ctx.state().removals_at(site).count();
+        let found = people::participants(ctx, site.0, site.1, rules);
+        found.is_ok_and(|it| it.units.iter().filter(|it| part == it.part.into()).count() <= remain)
+    };
+    let may = !is_owed(rules, task, item)
+        || (heir.is_meant_twice && own.meant_for() == Some(&heir.user) && are_enough());
+    let left = &task.items[&item];
+    let (from, to) = (left.owner()?.to_owned(), heir.user.clone());
+    let what = Inheritance { from, to, has_veto: left.has_veto };
+    (may && ctx.library.level() >= Inheritance::LEVEL).then_some((id, what))
 }
 
 /// True for a person who owns or has decided a work item, and does not only help with it.
@@ -138,29 +178,39 @@ fn is_own(item: &WorkItem, user: &str) -> bool {
     item.person() == Some(user) && people::has_part(item, user)
 }
 
-/// Gives a work item of a task that opens again to the next leader, if its holder was a leader and has left. If
-/// that one decides already, one vote stands for both, unless a veto or the place of somebody else would get lost.
-pub(super) fn pass_upward(
+/// Offers a shared vote of a task that opens again to its other candidates, if whoever had claimed it has left.
+pub(super) fn offer_again(ctx: &Ctx<'_>, element: ElementIndex, draft: &mut Task, item: LocalId) {
+    if draft.items[&item].owner().is_none_or(|it| ctx.library.directory().is_active(it)) {
+        return;
+    }
+    let mut offered = draft.clone();
+    let found = Arc::make_mut(offered.items.get_mut(&item).expect("it is in the draft"));
+    (found.data.assignee, found.duties) = (None, Vec::new());
+    if !found.data.is_open_to_all() && Opening::of(element, &offered, item).has_candidate(ctx) {
+        *draft = offered;
+    }
+}
+
+/// Gives a work item of a task that opens again to its heir, if its owner has left. If the heir decides already,
+/// the item goes, and the result says which one inherits its place.
+pub(super) fn pass_on(
     ctx: &Ctx<'_>,
-    (branch, element): (LocalId, ElementIndex),
+    site: (LocalId, ElementIndex),
     draft: &mut Task,
     item: LocalId,
-) {
-    let (found, rules) = (&draft.items[&item], crate::back::rules_of(ctx, element));
-    let leaver =
-        found.owner().filter(|it| found.added.is_none() && !ctx.library.directory().is_active(it));
-    let next = leaver.and_then(|it| people::next_leader(ctx, branch, element, rules, it));
-    let Some(next) = next else { return };
-    if decides_beside(draft, item, &next)
-        && !found.has_veto
-        && !people::mean_more_than(ctx, (branch, element), rules, draft)
-    {
-        draft.remove(item);
-    } else if Opening::of(element, draft, item).check(ctx, &next).is_ok() {
+) -> Option<(LocalId, Inheritance)> {
+    let rules = crate::back::rules_of(ctx, site.1);
+    let heir = heir_of(ctx, site, rules, &draft.items[&item])?;
+    if Opening::of(site.1, draft, item).check(ctx, &heir.user).is_ok() {
         let found = Arc::make_mut(draft.items.get_mut(&item).expect("it is in the draft"));
-        let seat = Seat { assignee: Some(next), ..Seat::default() };
+        let seat = Seat { assignee: Some(heir.user), ..Seat::default() };
         found.assign(&assigned(AssignedHow::Reassigned, seat, None));
+        return None;
     }
+    let (own, what) = inheritance(ctx, site, (draft, item), &heir)?;
+    draft.remove(item);
+    draft.items.entry(own).and_modify(|it| Arc::make_mut(it).has_veto |= what.has_veto);
+    Some((own, what))
 }
 
 /// Makes a work item of a task that is about to open vacant, if its holder has left or has another one,
@@ -175,7 +225,7 @@ pub(super) fn keep_place(
     let has_left = |it: &WorkItem| it.owner().is_some_and(|owner| !directory.is_active(owner));
     let deciding = draft.units.iter().filter(|unit| unit.part != VotePart::Assist);
     let mut deciding = deciding.flat_map(|unit| &unit.items).map(|id| &draft.items[id]);
-    let is_somebody_asked = deciding.any(|it| it.is_pending() && !has_left(it) && !is_vacant(it));
+    let is_somebody_asked = deciding.any(|it| it.is_pending() && !has_left(it));
     let own = &draft.items[&item];
     let check = own.owner().map(|it| Opening::of(element, draft, item).check(ctx, it));
     let is_twice =
@@ -209,6 +259,7 @@ fn is_owed(rules: &Approval, task: &Task, item: LocalId) -> bool {
     let Some(unit) = task.unit_of(item) else { return false };
     let is_counted = unit.part == VotePart::Voter && counts_everybody(rules);
     let is_added = task.items[&item].added.is_some() && unit.part != VotePart::Assist;
+    let is_counted = is_counted && !planted::has(planted::Lapse::LeaverDropped);
     is_added
         || (unit.part == vote::counting_part(rules, task) && (is_counted || unit.items.len() > 1))
 }

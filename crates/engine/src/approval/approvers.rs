@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use bpmn::Approval;
 
+use super::absent_holder::is_vacant;
 use super::decide::{change_item, go_on, take_turns, task_and_rules};
 use super::delegation::check_owner;
 use super::permissions::check_person;
@@ -18,9 +19,10 @@ use crate::account::waivers::WAIVED;
 use crate::command::{Operator, Position, TaskRef};
 use crate::ctx::Ctx;
 use crate::event::{
-    ClosedHow, Commented, ItemChange, ItemUnit, ItemsAdded, NewItem, TaskData, VotePart,
+    ClosedHow, Commented, IncidentCode, ItemChange, ItemUnit, ItemsAdded, NewItem, TaskData,
+    VotePart,
 };
-use crate::instance::{Added, ItemState, Task, WorkItem};
+use crate::instance::{Added, Incident, ItemState, Task, WorkItem};
 use crate::key::LocalId;
 use crate::operation::{check_text, find_task, is_admin, may_act};
 use crate::people::{Opening, Seat, has_part};
@@ -213,6 +215,7 @@ pub(crate) fn remove_approver(
     if !vote::can_pass(rules, &after) {
         return refuse("is needed: without it the vote could not pass any more");
     }
+    let was_vacant = is_vacant(state);
     if state.added.as_ref().is_none_or(|it| it.by != operator.user)
         && found.unit_of(item).is_some_and(|it| it.part == vote::counting_part(rules, found))
     {
@@ -220,6 +223,9 @@ pub(crate) fn remove_approver(
         ctx.warn(WAIVED, node, format!("this is waived: the decision of {user}"));
     }
     change_item(ctx, item, ItemChange::Closed(ClosedHow::Removed), Some(&operator.user));
+    let is_about_it =
+        |it: &Incident| it.activity == Some(id) && it.code == IncidentCode::NoParticipant;
+    ctx.resolve_incidents(|it| was_vacant && is_about_it(it));
     go_on(ctx, id, Some(&operator.user), None);
     Ok(())
 }

@@ -5,19 +5,22 @@ use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex};
 
-use super::absent_holder::{keep_place, pass_upward, tell_if_nobody_can};
+use super::absent_holder::{keep_place, offer_again, pass_on, tell_if_nobody_can};
 use super::decide::{change_item, go_on, leave};
 use super::outdated_votes::{note_what_is_seen, what_changed};
 use super::{added_before, is_approval, vote};
-use crate::account::rests;
+use crate::account::{debts, rests};
 use crate::ctx::Ctx;
 use crate::event::{
-    Automatic, BranchReadmitted, ClosedHow, IncidentCode, ItemChange, ItemUnit, NewItem,
-    NodePassed, TaskData, TaskOpened, TaskOrigin,
+    Automatic, BranchReadmitted, ClosedHow, IncidentCode, Inheritance, ItemChange, ItemUnit,
+    NewItem, NodePassed, Readmission, TaskData, TaskOpened, TaskOrigin, VotePart,
 };
 use crate::instance::{AddedApprover, ItemState, Task, WorkItem};
 use crate::key::LocalId;
 use crate::people::{CantFind, Found, Opening, Outright, UnitSpec, participants};
+
+/// The work items of a draft that inherit the place of a leader.
+type Heirs = Vec<(LocalId, Inheritance)>;
 
 /// Opens the task of a node that has rules, or that the flow returned to. None if there is no task:
 /// then the node was passed without one, or its branch is parked with an incident.
@@ -28,21 +31,21 @@ pub(crate) fn open(
     rules: &Approval,
     data: &TaskData,
 ) -> Option<LocalId> {
-    let mut readmission = ctx.state().branch(branch).readmission.clone();
-    // The people from before were chosen by values that have changed.
-    if let Some(again) = readmission.as_mut().filter(|it| it.vote.is_some())
-        && !rests::of_people(ctx, branch, element).is_empty()
+    let earlier = |ctx: &Ctx<'_>| ctx.state().branch(branch).readmission.as_ref()?.vote.clone();
+    // The people from before were chosen by values that have changed, or some of them are lost.
+    if earlier(ctx).is_some()
+        && (!rests::of_people(ctx, branch, element).is_empty()
+            || debts::dropped(ctx.state(), (branch, element), rules, u64::MAX).next().is_some())
     {
-        again.vote = None;
-        ctx.emit(BranchReadmitted { branch, readmission: again.clone() });
+        choose_anew(ctx, branch);
     }
-    let vote = readmission.as_ref().and_then(|it| it.vote.as_deref());
     let added = added_before::still_owed(ctx, branch, element);
-    let again = vote.and_then(|vote| {
-        let mut vote = vote.clone();
+    let again = earlier(ctx).and_then(|vote| {
+        let mut vote = vote.as_ref().clone();
         added_before::join(rules, &mut vote, &added, data);
-        asked_again(ctx, branch, element, rules, data, vote)
+        asked_again(ctx, (branch, element), rules, data, vote)
     });
+    let replaced = earlier(ctx).filter(|_| again.is_none());
     let mut specs = Vec::new();
     let found = match again {
         Some(found) => found,
@@ -59,28 +62,47 @@ pub(crate) fn open(
                     Some(_) if specs.is_empty() => Ok(nobody()),
                     _ => drafted(ctx, element, rules, data, &specs),
                 };
-                named.and_then(|draft| with_added(ctx, element, draft, &added, data))
+                named.and_then(|it| Ok((with_added(ctx, element, it, &added, data)?, Vec::new())))
             }
             Err(why) => Err(why),
         },
     };
-    let draft = match found {
-        Ok(draft) => draft,
+    let (draft, heirs) = match found {
+        Ok(found) => found,
         Err((code, message)) => {
             ctx.park(branch, element, code, message);
             return None;
         }
     };
     let (task, at) = (ctx.next_id(), ctx.now);
+    if replaced.is_some_and(|it| !named_parts(&it).eq(named_parts(&draft))) {
+        choose_anew(ctx, branch);
+    }
+    let readmission = ctx.state().branch(branch).readmission.as_ref();
     let origin = readmission.map_or(TaskOrigin::Flow, |it| TaskOrigin::Back(it.kind));
     let directory = ctx.library.directory().revision;
-    let (items, units) = numbered(rules, draft, task);
+    let ids = BTreeMap::from_iter(draft.items.keys().copied().zip((task.0 + 1..).map(LocalId)));
+    let (items, units) = numbered(rules, draft, &ids);
     ctx.emit(TaskOpened { task, branch, element, items, units, origin, directory, at });
+    for (item, what) in heirs.into_iter().filter_map(|it| Some((*ids.get(&it.0)?, it.1))) {
+        change_item(ctx, item, ItemChange::Inherited(what), None);
+    }
     if take_standing(ctx, task, &specs) {
         return None;
     }
     tell_if_nobody_can(ctx, task);
     Some(task)
+}
+
+/// Records that the task which a branch has gone back to does not keep its earlier people.
+fn choose_anew(ctx: &mut Ctx<'_>, branch: LocalId) {
+    if let Some(Readmission { kind, .. }) = ctx.state().branch(branch).readmission {
+        ctx.emit(BranchReadmitted { branch, readmission: Readmission { kind, vote: None } });
+    }
+}
+
+fn named_parts(task: &Task) -> impl Iterator<Item = VotePart> {
+    task.units.iter().filter(|it| !vote::is_added(task, it)).map(|it| it.part)
 }
 
 /// True if a rule approves for those who are named. It does not speak for an added approver.
@@ -189,12 +211,11 @@ pub(crate) fn drafted(
 /// no longer decide it, the rules find new people. Past decisions are never thrown away for that.
 fn asked_again(
     ctx: &Ctx<'_>,
-    branch: LocalId,
-    element: ElementIndex,
+    (branch, element): (LocalId, ElementIndex),
     rules: &Approval,
     data: &TaskData,
     mut draft: Task,
-) -> Option<Result<Task, CantFind>> {
+) -> Option<Result<(Task, Heirs), CantFind>> {
     for item in draft.items.values_mut() {
         let item = Arc::make_mut(item);
         if what_changed(ctx, branch, element, item).is_some() {
@@ -205,15 +226,19 @@ fn asked_again(
     }
     let pending = draft.items.iter().filter(|(_, item)| item.is_pending()).map(|(id, _)| *id);
     let pending = Vec::from_iter(pending);
-    for item in &pending {
-        pass_upward(ctx, (branch, element), &mut draft, *item);
-    }
+    pending.iter().for_each(|it| offer_again(ctx, element, &mut draft, *it));
+    let heirs = pending.iter().filter_map(|it| pass_on(ctx, (branch, element), &mut draft, *it));
+    let heirs = Heirs::from_iter(heirs);
     let (before, draft) = (&draft, seated(ctx, element, draft.clone(), pending));
-    let is_asked = draft.items.values().any(|item| item.is_pending());
+    let assists = |unit: &ItemUnit| {
+        unit.part == VotePart::Assist && vote::counting_part(rules, &draft) != VotePart::Assist
+    };
+    let deciding = draft.units.iter().filter(|it| !assists(it));
+    let is_asked = deciding.flat_map(|it| &it.items).any(|it| draft.items[it].is_pending());
     // The kept votes do not decide the task before anybody is asked.
     if is_asked && vote::verdict(rules, &draft).is_none() && vote::can_go_on(rules, before, &draft)
     {
-        return Some(Ok(draft));
+        return Some(Ok((draft, heirs)));
     }
     let is_begun = draft.items.values().any(|item| !item.is_pending());
     (is_asked && is_begun).then(|| {
@@ -247,9 +272,12 @@ fn seated(ctx: &Ctx<'_>, element: ElementIndex, mut draft: Task, items: Vec<Loca
     draft
 }
 
-/// The work items and units of a draft. Their ids follow that of their task, and the items whose
-/// turn it is are open.
-fn numbered(rules: &Approval, mut draft: Task, task: LocalId) -> (Vec<NewItem>, Vec<ItemUnit>) {
+/// The work items and units of a draft, with their final ids. The items whose turn it is are open.
+fn numbered(
+    rules: &Approval,
+    mut draft: Task,
+    ids: &BTreeMap<LocalId, LocalId>,
+) -> (Vec<NewItem>, Vec<ItemUnit>) {
     let mut states: Vec<(LocalId, ItemState)> = Vec::new();
     let moot = vote::moot(rules, &draft).into_iter();
     states.extend(moot.map(|id| (id, ItemState::Closed(ClosedHow::Superseded))));
@@ -260,8 +288,6 @@ fn numbered(rules: &Approval, mut draft: Task, task: LocalId) -> (Vec<NewItem>, 
         let item = draft.items.get_mut(&id).expect("units name work items");
         Arc::make_mut(item).state = state;
     }
-    let ids: BTreeMap<LocalId, LocalId> =
-        draft.items.keys().copied().zip((task.0 + 1..).map(LocalId)).collect();
     for unit in &mut draft.units {
         unit.items.iter_mut().for_each(|id| *id = ids[id]);
     }

@@ -136,6 +136,24 @@ pub enum ItemChange {
         /// The signature. Its form is set.
         signature: Signature,
     },
+    /// Its vote now also stands for a leader who has left, and who has no work item any more.
+    Inherited(Inheritance),
+}
+
+/// What a leader who has left passes on to the next one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Inheritance {
+    /// The leader who has left.
+    pub from: String,
+    /// The next one, for whom the work item is meant.
+    pub to: String,
+    /// True if the first had a veto.
+    pub has_veto: bool,
+}
+
+impl Inheritance {
+    /// The level that a partition needs for this fact.
+    pub const LEVEL: u32 = 2;
 }
 
 /// A person's signature under a decision. It is stored elsewhere. The fact binds it to the work

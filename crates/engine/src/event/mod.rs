@@ -140,6 +140,10 @@ impl Event {
                 code: IncidentCode::NotEarned,
                 ..
             })) => DebtsWaived::LEVEL,
+            Self::Task(TaskEvent::ItemChanged(ItemChanged {
+                change: ItemChange::Inherited(_),
+                ..
+            })) => Inheritance::LEVEL,
             Self::Rule(_)
             | Self::Incident(IncidentEvent::Raised(IncidentRaised {
                 code: IncidentCode::RuleBroken,

@@ -24,6 +24,7 @@ use crate::key::{Key, LocalId};
 mod changes;
 mod imported;
 mod people;
+mod places;
 mod renumber;
 mod request;
 mod rule_book;
@@ -90,6 +91,7 @@ struct Seldom {
     /// Who returns, if a decision in their task would be a new submit. Their changes count as one.
     returner: Option<Writer>,
     people: people::People,
+    lost_places: Vec<places::LostPlace>,
     request: request::Request,
     imported: Option<ImportOrigin>,
     rules: Option<Arc<rule_book::RuleBook>>,
@@ -388,6 +390,7 @@ impl Instance {
                 let chooses = readmission.is_none_or(|it| it.vote.is_none());
                 self.enter_opening(it.element, chooses);
                 self.enter_seating(it, chooses);
+                self.enter_kept_places(it);
                 if let (TaskOrigin::Back(_), [only]) = (&it.origin, it.items.as_slice())
                     && self.initiator.is_some()
                     && self.initiator.as_ref()
@@ -445,6 +448,7 @@ impl Instance {
                 }
             }
             ItemChange::Closed(ClosedHow::Removed) => self.enter_removal(it.item, it.by.as_deref()),
+            ItemChange::Inherited(what) => self.enter_heir(it.item, what),
             ItemChange::Passed(_) => self.enter_decision(None),
             ItemChange::Assigned(to) => {
                 self.enter_handing(it.item, to.how);

@@ -149,6 +149,11 @@ impl WorkItem {
         }
     }
 
+    /// The absent person whom it was meant for, or else its own.
+    pub(crate) fn meant_for(&self) -> Option<&str> {
+        self.substituted_from.as_deref().or(self.person())
+    }
+
     /// True if somebody can act on it.
     #[must_use]
     pub fn is_open(&self) -> bool {

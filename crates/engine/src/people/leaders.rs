@@ -6,7 +6,7 @@ use super::gaps::{Gap, GapKind};
 use super::named_people::{Names, evaluated, failed};
 use super::{CantFind, Desk, reasons};
 use crate::data::evaluate::{name, optional};
-use crate::directory::{Department, Directory};
+use crate::directory::{Department, Directory, Person};
 
 /// The leader of a person at a level, from 1.
 pub(super) fn at_level(
@@ -19,7 +19,7 @@ pub(super) fn at_level(
     let chain = desk.directory.leaders_above(&person);
     match chain.get(levels(level).saturating_sub(1)..).filter(|rest| !rest.is_empty()) {
         Some(rest) => take_first(&desk.directory, rest, &mut found),
-        None => found.gaps.push(end_of(&desk.directory, &person, &chain)),
+        None => found.gaps.push(too_short(&desk.directory, &person, &chain)),
     }
     Ok(found)
 }
@@ -48,6 +48,8 @@ pub(super) fn up_to(
             Some(level) => levels(level) <= chain.len(),
             None => title.is_none() && !chain.is_empty() && !end.forbids_pass(),
         };
+    let needs_head = !is_reached && (chain.is_empty() || title.is_some());
+    let end = if needs_head { too_short(directory, &person, &chain) } else { end };
     if !is_reached && !found.gaps.contains(&end) {
         found.gaps.push(end);
     }
@@ -169,11 +171,40 @@ fn take_first(directory: &Directory, chain: &[&str], found: &mut Names) {
 }
 
 /// The words for a leader who decides in the place of one who has left.
-pub(crate) fn next_decides(leaver: &str, next: &str) -> String {
+pub(super) fn next_decides(leaver: &str, next: &str) -> String {
     format!("{leaver} has left, so the next leader decides: {next}")
 }
 
-/// Why a chain of leaders is too short. It is complete only if it ends at a person who is there.
+/// Why a chain lacks the leader who is meant. Nothing is owed only if it ends at the head of the company.
+fn too_short(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
+    let (end, last) = (end_of(directory, person, chain), chain.last().copied().unwrap_or(person));
+    let is_own_leader = |it: &Person| it.leader.as_deref() == Some(last);
+    if end.forbids_pass() || directory.people.get(last).is_some_and(is_own_leader) {
+        return end;
+    }
+    let why = match directory.leader_of(last) {
+        Some(_) => Some(format!("the leaders above {last} form a circle")),
+        None => {
+            other_top(directory, last).map(|it| format!("neither {last} nor {it} has a leader"))
+        }
+    };
+    let Some(why) = why else { return end };
+    Gap::new(GapKind::Lost, format!("{why}, so a head must be entered as their own leader"))
+}
+
+/// Somebody besides this person who leads others and has no leader.
+fn other_top<'d>(directory: &'d Directory, person: &str) -> Option<&'d str> {
+    let active = directory.people.iter().filter(|it| !it.1.disabled);
+    let of_people = active.filter_map(|(id, it)| it.leader.as_deref().filter(|it| it != id));
+    let of_departments = directory.departments.values().filter_map(|it| it.leader.as_deref());
+    of_departments.chain(of_people).find(|it| {
+        *it != person
+            && directory.people.get(*it).is_some_and(|it| !it.disabled)
+            && directory.leader_of(it).is_none()
+    })
+}
+
+/// Why a chain of leaders ends. It is complete only if it ends at a person who is there.
 fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
     let last = chain.last().copied().unwrap_or(person);
     if !directory.is_active(last) {

@@ -41,8 +41,7 @@ use crate::rejection::Rejection;
 use named_people::Named;
 
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
-pub(crate) use leaders::next_decides;
-pub(crate) use named_people::{leaders_above, next_leader, people_of};
+pub(crate) use named_people::{Heir, leaders_above, next_leader, people_of};
 pub(crate) use repeated::{guarded_now, keep_guarded};
 pub(crate) use resolver::{answered, ask, forget, has_resolver, resolver_in, resolver_of};
 

@@ -23,6 +23,8 @@ pub(super) struct Names {
     /// Whom it means and does not find.
     pub(super) gaps: Vec<Gap>,
     pub(super) replaced: Vec<Replaced>,
+    /// The users whom it means more than once, as a leader who also decides for one who has left.
+    pub(super) again: Vec<String>,
 }
 
 /// A leader or a member who does not take part, with the person who decides instead.
@@ -298,23 +300,38 @@ pub(crate) fn leaders_above(ctx: &Ctx<'_>, person: &str) -> Vec<String> {
     directory.leaders_above(person).into_iter().map(str::to_owned).collect()
 }
 
+/// Who decides in the place of somebody who has left.
+pub(crate) struct Heir {
+    pub(crate) user: String,
+    /// The reason, as a sentence.
+    pub(crate) why: String,
+    /// True if the rules mean that person for another vote too.
+    pub(crate) is_meant_twice: bool,
+}
+
 /// The next leader who may act, for a person who has left and whom the rules mean only as a leader.
 pub(crate) fn next_leader(
     ctx: &Ctx<'_>,
-    branch: LocalId,
-    element: ElementIndex,
+    (branch, element): (LocalId, ElementIndex),
     rules: &Approval,
     leaver: &str,
-) -> Option<String> {
+) -> Option<Heir> {
     let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
     let deciding = rules.participants.iter().filter(|it| it.part != ParticipantPart::Assist);
-    let is_named = |it: &Names| it.users.iter().any(|user| user == leaver);
     let found = |it: &Participant| meant(&desk, &it.who, it.as_one).ok();
-    if deciding.filter_map(found).any(|it| is_named(&it)) {
+    let all = Vec::from_iter(deciding.filter_map(|it| Some((it.as_one, found(it)?))));
+    if all.iter().flat_map(|it| &it.1.users).any(|it| it == leaver) {
         return None;
     }
     let mut replaced = rules.participants.iter().filter_map(found).flat_map(|it| it.replaced);
-    replaced.find_map(|(left, next)| next.filter(|_| left == leaver))
+    let user = replaced.find_map(|(left, next)| next.filter(|_| left == leaver))?;
+    let alone = all.iter().filter(|(as_one, it)| !as_one || it.users.len() == 1);
+    let times = alone.flat_map(|it| it.1.users.iter().chain(&it.1.again)).filter(|it| **it == user);
+    Some(Heir {
+        is_meant_twice: times.count() > 1,
+        why: leaders::next_decides(leaver, &user),
+        user,
+    })
 }
 
 /// Finds the people that a rule names and who may act, each once. A group stays a group if it is one
@@ -359,14 +376,10 @@ fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind
         Who::Resolver(name) => users(resolver::answer(desk, name)),
     };
     found.gaps.append(&mut unset(desk, who.texts(), matches!(who, Who::Users(_)))?);
-    let mut seen = Vec::new();
-    found.users.retain(|user| {
-        let is_new = !seen.contains(user);
-        if is_new {
-            seen.push(user.clone());
-        }
-        is_new
-    });
+    for user in std::mem::take(&mut found.users) {
+        let list = if found.users.contains(&user) { &mut found.again } else { &mut found.users };
+        list.push(user);
+    }
     let leavers = found.users.iter().filter(|user| !desk.directory.is_active(user));
     found.gaps.extend(leavers.map(|user| Gap::left(user)));
     Ok(found)

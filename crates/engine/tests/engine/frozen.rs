@@ -84,6 +84,9 @@ fn recorded_histories_lead_to_the_recorded_states() {
     seen.extend(replay("dispatches.txt", dispatches));
     seen.extend(replay("mending.txt", mending));
     seen.extend(replay("waivers.txt", || record(&["earned/a_move_names_what_it_waives"])));
+    seen.extend(replay("inherited.txt", || {
+        record(&["rules/p_59_the_next_leader_takes_the_turn_of_one_who_left_meanwhile"])
+    }));
     seen.extend(replay("called_again.txt", || record(&["return_task/into_an_ended_call"])));
     seen.extend(replay("effects.txt", || {
         record(&["effects/a_job_under_way_is_awaited_and_undone"])

@@ -6,7 +6,7 @@ use planted::Lapse;
 use crate::support::{Driver, script};
 
 /// For each part: the fault, the tasks, the commands that would end in an approval, and what is missing.
-const CASES: [(Lapse, &str, &str, DebtKind, &str); 4] = [
+const CASES: [(Lapse, &str, &str, DebtKind, &str); 5] = [
     (
         Lapse::RefusalLost,
         "user a assignee=ann -> b",
@@ -32,6 +32,13 @@ const CASES: [(Lapse, &str, &str, DebtKind, &str); 4] = [
         Lapse::OneVoteForAll,
         "user a who=ann,cy +mode=all -> b",
         "complete a user=ann",
+        DebtKind::Decision,
+        "a lacks the approval of cy",
+    ),
+    (
+        Lapse::LeaverDropped,
+        "user a who=ann,cy +mode=all +order=sequential -> b",
+        "person cy off\ncomplete a user=ann",
         DebtKind::Decision,
         "a lacks the approval of cy",
     ),

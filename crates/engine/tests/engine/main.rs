@@ -34,6 +34,7 @@ mod waivers;
 mod owed_people;
 mod not_found;
 mod named_places;
+mod absences;
 mod imported_files;
 mod ended_calls;
 mod late_calls;

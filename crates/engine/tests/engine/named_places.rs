@@ -249,3 +249,107 @@ fn a_return_does_not_merge_the_place_of_a_manager_with_that_of_somebody_else() {
         says(&after(process, &acts), "NO_PARTICIPANT");
     }
 }
+
+/// Ines drafts, `a` has these rules, and Zed comes last. Her managers are m1, m2 and m3.
+fn below_three(rules: &str, commands: &str) -> String {
+    let process = format!(
+        "start s -> d\nuser d who=ines -> a\nuser a {rules} -> b\nuser b who=zed -> e\nend e"
+    );
+    let people = "person ines leader=m1; person m1 leader=m2; person m2 leader=m3; person m3";
+    after(&process, &format!("{people}; {}", commands.replace("begin", BEGIN)))
+}
+
+const BEGIN: &str = "start by=ines; complete d user=ines";
+const M1_LEAVES: &str = "person m1 leader=m2 off";
+
+#[test]
+fn the_next_manager_does_not_approve_once_for_a_manager_and_a_third_person() {
+    let rules = "who=cfo who.leader=1 +mode=all +order=sequential";
+    for got in ["person cfo away=m2:0:999999; begin", "begin; transfer a user=cfo to=m2"] {
+        let acts = format!("{got}; {M1_LEAVES}; complete a user=m2");
+        says(&below_three(rules, &acts), "a needs the decision of m1");
+    }
+    let rules = "who=cfo who.leadersUpTo=2 +mode=all +order=sequential";
+    let acts = format!(
+        "begin; transfer a user=cfo to=m3; {M1_LEAVES}; person m2 leader=m3 off; complete a user=m3"
+    );
+    says(&below_three(rules, &acts), "a needs the decision of m2");
+}
+
+#[test]
+fn a_second_place_becomes_vacant_beside_the_first() {
+    let acts = "person bob off; begin; complete a user=ann; \
+                return a user=carl to=d resubmit=straight_back; person carl off; \
+                complete d user=ines; remove a who=bob user=root groups=admin";
+    says(&below_three("who=ann,bob,carl +mode=all", acts), "a needs the decision of carl");
+}
+
+#[test]
+fn the_next_manager_inherits_a_veto_with_the_place() {
+    let rules = "who=ann who.leadersUpTo=2 who=bob,cy +mode=vote +passAt=2 +veto=m1";
+    let back = "return a user=ann to=d resubmit=straight_back";
+    let acts = format!("begin; {back}; {M1_LEAVES}; complete d user=ines");
+    let reject = "complete a user=m2 decision=reject";
+    says(&below_three(rules, &format!("{acts}; {reject}")), "finished Rejected");
+    let acts = format!("begin; {M1_LEAVES}; complete a user=ann; {reject}");
+    says(&below_three(&format!("{rules} +order=sequential"), &acts), "finished Rejected");
+}
+
+#[test]
+fn the_substitute_of_the_next_manager_stands_for_both_places() {
+    let acts = format!(
+        "begin; return a user=m1 to=d resubmit=straight_back; {M1_LEAVES}; \
+         person m2 leader=m3 away=sub:0:999999; complete d user=ines; complete a user=sub; \
+         complete b user=zed"
+    );
+    says(&below_three("who.leadersUpTo=2 +mode=all", &acts), "finished Completed");
+}
+
+#[test]
+fn work_goes_back_to_the_person_whose_substitute_has_left() {
+    let (away, leaves) = ("person cfo away=sub:0:999999; begin", "person sub off; person cfo");
+    let both = "complete a user=ann; complete a user=cfo";
+    let again =
+        format!("complete a user=ann; complete a user=sub; {leaves}; return b user=zed to=a");
+    for (order, acts) in [("", again.as_str()), ("+order=sequential", leaves)] {
+        let rules = format!("who=ann,cfo +mode=all {order}");
+        says(&below_three(&rules, &format!("{away}; {acts}; {both}")), "= b");
+    }
+}
+
+#[test]
+fn a_shared_vote_is_offered_again_if_its_decider_has_left() {
+    let acts = "person ann groups=g; person bob groups=g; begin; complete a user=ann groups=g; \
+                complete a user=cfo; person ann groups=g off; return b user=zed to=a; \
+                complete a user=cfo; complete a user=bob groups=g";
+    says(&below_three("who.groups=g/asOne who=cfo +mode=all", acts), "= b");
+}
+
+#[test]
+fn an_assistant_does_not_keep_the_rules_from_choosing_anew() {
+    let acts = format!(
+        "begin; complete a user=m2; return a user=m1 to=d resubmit=straight_back; {M1_LEAVES}; \
+         complete d user=ines; complete a user=m2; complete b user=zed"
+    );
+    says(&below_three("who.leadersUpTo=2 who=x!assist +mode=all", &acts), "finished Completed");
+}
+
+#[test]
+fn only_somebody_who_is_known_to_be_the_head_needs_no_manager() {
+    let (second_top, circle) = ("person lee leader=kim; person kim", "person m3 leader=m2");
+    for rules in ["who.leader=4 +onEmpty=pass", "who.leadersUpTo=top/title:boss +mode=all"] {
+        for (directory, stops) in [
+            ("person kim", false),
+            (second_top, true),
+            (circle, true),
+            (&format!("{second_top}; person m3 leader=m3"), false),
+        ] {
+            let printed = below_three(rules, &format!("{directory}; begin"));
+            assert_eq!(
+                printed.contains("NO_PARTICIPANT"),
+                stops,
+                "{rules}, {directory}: {printed}"
+            );
+        }
+    }
+}

@@ -189,6 +189,10 @@ impl Tracer<'_> {
                 variables_json: Some(json::text(variables.clone())),
                 ..self.at_place(item, "task.seen")
             },
+            ItemChange::Inherited(it) => TraceEntry {
+                people: vec![it.from.clone()],
+                ..self.at_place(item, "task.inherited")
+            },
             ItemChange::Read => self.at_place(item, "task.read"),
             ItemChange::Reminded => self.at_place(item, "task.reminded"),
             ItemChange::Signed { decision, signature } => TraceEntry {

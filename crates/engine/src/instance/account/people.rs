@@ -13,7 +13,7 @@ use crate::key::LocalId;
 use crate::{RETURN, is_refusal};
 
 /// A branch at a node.
-type Site = (LocalId, ElementIndex);
+pub(super) type Site = (LocalId, ElementIndex);
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct People {
@@ -154,7 +154,7 @@ impl Instance {
     }
 
     /// Each run of a repeated activity has people of its own.
-    fn is_same_task(&self, earlier: Site, now: Site) -> bool {
+    pub(super) fn is_same_task(&self, earlier: Site, now: Site) -> bool {
         earlier.1 == now.1
             && !self.is_of_another_run(earlier.0, now.0)
             && self.branches_around(now.0).all(|it| !self.replaces_another_run(it, earlier.0))
@@ -218,6 +218,7 @@ impl Instance {
 
     /// The rules of a node have looked for people again.
     pub(super) fn enter_choice(&mut self, site: Site) {
+        self.forget_lost_places(site);
         if self.removals_at(site).next().is_some() {
             let mut removals = std::mem::take(&mut self.account.seldom().people.removals);
             removals.retain(|it| !self.is_same_task(it.0, site));
@@ -242,7 +243,8 @@ impl Instance {
 
     /// A work item is about to be removed. That waives it, unless the engine or whoever added it does so.
     pub(super) fn enter_removal(&mut self, item: LocalId, by: Option<&str>) {
-        let Some(((id, removed), by)) = self.item(item).zip(by) else { return };
+        let Some(by) = by else { return self.enter_dropped_place(item) };
+        let Some((id, removed)) = self.item(item) else { return };
         let decides = self.task(id).is_some_and(|task| {
             !matches!(task.origin, TaskOrigin::Inserted { .. })
                 && task.unit_of(item).is_some_and(|it| it.part != VotePart::Assist)

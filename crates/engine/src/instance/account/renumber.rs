@@ -27,6 +27,8 @@ impl Account {
             seldom.asked_again =
                 seldom.asked_again.iter().filter_map(|it| new.element(*it)).collect();
             seldom.people.renumber(new);
+            // They were judged by the rules of the old version, like the votes.
+            seldom.lost_places.clear();
             seldom.request.renumber(new);
         }
     }

@@ -179,6 +179,7 @@ impl Instance {
             ItemChange::Saw(variables) => item.saw = Some(Arc::new(variables.clone())),
             // The facts have what was signed. Nothing else depends on it.
             ItemChange::Signed { .. } => {}
+            ItemChange::Inherited(it) => item.has_veto |= it.has_veto,
             ItemChange::Passed(why) => {
                 item.state = ItemState::Decided {
                     by: by.unwrap_or_default().to_owned(),

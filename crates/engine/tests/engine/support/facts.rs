@@ -226,6 +226,9 @@ fn change_text(change: &ItemChange) -> String {
             signature.reference,
             signature.form.as_deref().unwrap_or("-")
         ),
+        ItemChange::Inherited(it) => {
+            format!("stands for {} too{}", it.from, if it.has_veto { ", with a veto" } else { "" })
+        }
         ItemChange::Passed(why) => format!("passed because {why:?}"),
         other => format!("{other:?}"),
     }

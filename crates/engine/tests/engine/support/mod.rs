@@ -53,8 +53,10 @@ pub fn variables(pairs: &[&str]) -> Variables {
 
 /// True if a fault of the account is planted. Only then may the last check find anything.
 fn has_lapse() -> bool {
-    use planted::Lapse::{AnyWord, ChangeUnnoticed, OneVoteForAll, RefusalLost};
-    [RefusalLost, AnyWord, ChangeUnnoticed, OneVoteForAll].into_iter().any(planted::has)
+    use planted::Lapse::{AnyWord, ChangeUnnoticed, LeaverDropped, OneVoteForAll, RefusalLost};
+    [RefusalLost, AnyWord, ChangeUnnoticed, OneVoteForAll, LeaverDropped]
+        .into_iter()
+        .any(planted::has)
 }
 
 /// One instance and its clock.

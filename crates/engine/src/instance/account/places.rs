@@ -1,0 +1,111 @@
+//! Counts the places of named participants from task to task. A place that is gone, although no administrator
+//! has removed it and no leader has inherited it, is lost. The last check says whether the vote needed it.
+
+use serde::{Deserialize, Serialize};
+
+use super::people::Site;
+use crate::event::{ClosedHow, Inheritance, TaskOpened, TaskOrigin, VotePart};
+use crate::instance::{Instance, ItemState, Task, WorkItem};
+use crate::key::LocalId;
+
+/// A named place that the engine has taken out of a task, where no named lead remained.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LostPlace {
+    site: Site,
+    pub(crate) person: String,
+    /// True if it was that of a lead, or the last named one.
+    pub(crate) was_decisive: bool,
+    pub(crate) at: u64,
+}
+
+/// The work items of a task that have a vote, each with its part.
+fn places(task: &Task) -> impl Iterator<Item = (VotePart, &WorkItem)> {
+    let deciding = task.units.iter().filter(|unit| unit.part != VotePart::Assist);
+    let items = deciding.flat_map(|unit| unit.items.iter().map(|id| (unit.part, &*task.items[id])));
+    items.filter(|it| it.1.state != ItemState::Closed(ClosedHow::Removed))
+}
+
+fn named(task: &Task, part: VotePart) -> impl Iterator<Item = &WorkItem> {
+    places(task).filter(move |it| it.0 == part && it.1.added.is_none()).map(|it| it.1)
+}
+
+/// The people who had a named place of this part, and have none now. A place that has only got another person
+/// does not count.
+fn dropped(before: &Task, after: &Task, part: VotePart) -> Vec<String> {
+    let count = named(before, part).count().saturating_sub(named(after, part).count());
+    let mut remaining = Vec::from_iter(places(after).map(|it| it.1));
+    let is_gone = |item: &&WorkItem| {
+        let is_same = |it: &&WorkItem| {
+            it.person() == item.person()
+                || (it.substituted_from.is_some()
+                    && it.substituted_from.as_deref() == item.person())
+        };
+        remaining.iter().position(is_same).map(|at| remaining.remove(at)).is_none()
+    };
+    let gone = named(before, part).filter(is_gone).take(count);
+    gone.map(|it| it.person().unwrap_or_default().to_owned()).collect()
+}
+
+impl Instance {
+    /// The places that a node has lost since its rules last chose the people.
+    pub(crate) fn lost_places(&self, site: Site) -> impl Iterator<Item = &LostPlace> {
+        let all = self.account.seldom.iter().flat_map(|it| &it.lost_places);
+        all.filter(move |it| self.is_same_task(it.site, site))
+    }
+
+    pub(super) fn forget_lost_places(&mut self, site: Site) {
+        if self.lost_places(site).next().is_some() {
+            let mut all = std::mem::take(&mut self.account.seldom().lost_places);
+            all.retain(|it| !self.is_same_task(it.site, site));
+            self.account.seldom().lost_places = all;
+        }
+    }
+
+    /// A task opens, perhaps for the people of an earlier one.
+    pub(super) fn enter_kept_places(&mut self, it: &TaskOpened) {
+        let readmission = self.branch(it.branch).readmission.as_ref();
+        let Some(before) = readmission.and_then(|it| it.vote.clone()) else { return };
+        let empty = Task { items: Default::default(), units: Vec::new(), origin: TaskOrigin::Flow };
+        self.enter_losses((it.branch, it.element), &before, &empty.with(&it.items, &it.units));
+    }
+
+    /// The engine is about to remove a work item.
+    pub(super) fn enter_dropped_place(&mut self, item: LocalId) {
+        let Some((id, _)) = self.item(item) else { return };
+        let is_of_node = |it: &&Task| !matches!(it.origin, TaskOrigin::Inserted { .. });
+        let Some(before) = self.task(id).filter(is_of_node).cloned() else { return };
+        let after = before.with_state(item, ItemState::Closed(ClosedHow::Removed));
+        let open = &self.activities[&id];
+        self.enter_losses((open.branch, open.element), &before, &after);
+    }
+
+    fn enter_losses(&mut self, site: Site, before: &Task, after: &Task) {
+        if named(after, VotePart::Lead).next().is_some() {
+            return;
+        }
+        let (at, has_voter) = (self.revision, named(after, VotePart::Voter).next().is_some());
+        for part in [VotePart::Lead, VotePart::Voter] {
+            for person in dropped(before, after, part) {
+                let was_decisive = part == VotePart::Lead || !has_voter;
+                self.account.seldom().lost_places.push(LostPlace {
+                    site,
+                    person,
+                    was_decisive,
+                    at,
+                });
+            }
+        }
+    }
+
+    /// A work item inherits the place that was just lost. One that is held for somebody else can't stand for two.
+    pub(super) fn enter_heir(&mut self, item: LocalId, what: &Inheritance) {
+        let is_own = |it: &WorkItem| it.added.is_none() && it.meant_for() == Some(&what.to);
+        let Some((id, _)) = self.item(item).filter(|it| is_own(it.1)) else { return };
+        let site = (self.activities[&id].branch, self.activities[&id].element);
+        let all = self.account.seldom.iter().flat_map(|it| &it.lost_places).enumerate();
+        let own = all.filter(|it| it.1.site == site);
+        if let Some((at, _)) = own.max_by_key(|it| (it.1.at, it.1.person == what.from)) {
+            self.account.seldom().lost_places.remove(at);
+        }
+    }
+}
