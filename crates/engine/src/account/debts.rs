@@ -1,7 +1,7 @@
 //! Finds what passed visits still owe. It counts by itself, and shares no code with the moves that
 //! it checks.
 
-use bpmn::{Approval, ElementIndex, Mode, ReturnStrategy, Threshold};
+use bpmn::{Approval, ElementIndex, Mode, OnSelf, ReturnStrategy, Threshold};
 
 use super::words::{self, is_approval};
 use super::{Entry, waivers};
@@ -68,7 +68,9 @@ pub(crate) fn dropped<'s>(
     let all_count =
         matches!(rules.mode, Mode::All | Mode::Vote { pass_at: Threshold::Ratio(_), .. });
     let needed = state.lost_places(site).filter(move |it| it.was_decisive || all_count);
-    needed.filter(move |it| it.at <= until).map(|it| it.person.as_str())
+    let skipped = state.initiator().filter(|_| rules.on_self == OnSelf::Skip);
+    let people = needed.filter(move |it| it.at <= until).map(|it| it.person.as_str());
+    people.filter(move |it| Some(*it) != skipped)
 }
 
 /// True if a fork was joined while a task in one of its branches was not decided, and no

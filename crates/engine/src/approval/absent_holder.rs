@@ -155,18 +155,12 @@ fn inheritance(
     heir: &Heir,
 ) -> Option<(LocalId, Inheritance)> {
     let (rules, part) = (crate::back::rules_of(ctx, site.1), task.unit_of(item)?.part);
-    let alike = task.units.iter().filter(|it| it.part == part).flat_map(|it| &it.items);
-    let named = alike.map(|id| (*id, &*task.items[id])).filter(|(id, it)| {
-        *id != item && it.added.is_none() && it.state != ItemState::Closed(ClosedHow::Removed)
-    });
-    let (id, own) = named.clone().find(|it| is_own(it.1, &heir.user))?;
-    let are_enough = || {
-        let remain = named.count() + ctx.state().removals_at(site).count();
-        let found = people::participants(ctx, site.0, site.1, rules);
-        found.is_ok_and(|it| it.units.iter().filter(|it| part == it.part.into()).count() <= remain)
-    };
+    let after = task.with_state(item, ItemState::Closed(ClosedHow::Removed));
+    let (id, own) = after.named_places(part).find(|it| is_own(it.1, &heir.user))?;
     let may = !is_owed(rules, task, item)
-        || (heir.is_meant_twice && own.meant_for() == Some(&heir.user) && are_enough());
+        || (heir.is_meant_twice
+            && own.meant_for() == Some(&heir.user)
+            && people::has_all_places(ctx, site, rules, (&after, part)));
     let left = &task.items[&item];
     let (from, to) = (left.owner()?.to_owned(), heir.user.clone());
     let what = Inheritance { from, to, has_veto: left.has_veto };

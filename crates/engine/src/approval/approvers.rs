@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::Approval;
+use bpmn::{Approval, ParticipantPart};
 
 use super::absent_holder::is_vacant;
 use super::decide::{change_item, go_on, take_turns, task_and_rules};
@@ -25,7 +25,8 @@ use crate::event::{
 use crate::instance::{Added, Incident, ItemState, Task, WorkItem};
 use crate::key::LocalId;
 use crate::operation::{check_text, find_task, is_admin, may_act};
-use crate::people::{Opening, Seat, has_part};
+use crate::people::gaps::counts_everybody;
+use crate::people::{Opening, Seat, has_all_places, has_part};
 use crate::rejection::Rejection;
 
 /// The holder of an open work item adds approvers to the task.
@@ -209,11 +210,8 @@ pub(crate) fn remove_approver(
         }
     }
     let after = found.with_state(item, ItemState::Closed(ClosedHow::Removed));
-    if !vote::has_voice(rules, &after) {
-        return refuse("is the last one who could decide");
-    }
-    if !vote::can_pass(rules, &after) {
-        return refuse("is needed: without it the vote could not pass any more");
+    if let Some(reason) = why_needed(ctx, id, &after) {
+        return refuse(reason);
     }
     let was_vacant = is_vacant(state);
     if state.added.as_ref().is_none_or(|it| it.by != operator.user)
@@ -228,6 +226,29 @@ pub(crate) fn remove_approver(
     ctx.resolve_incidents(|it| was_vacant && is_about_it(it));
     go_on(ctx, id, Some(&operator.user), None);
     Ok(())
+}
+
+/// Why an open task can't do without the approver who is missing in `after`.
+fn why_needed(ctx: &Ctx<'_>, id: LocalId, after: &Task) -> Option<&'static str> {
+    let ((task, rules), open) = (task_and_rules(ctx, id)?, ctx.state().activity(id)?);
+    // Beside a lead, voters who are missing get no place.
+    let lacks_voters = || {
+        let mut voters = rules.clone();
+        voters.participants.retain(|it| it.part != ParticipantPart::Lead);
+        !has_all_places(ctx, (open.branch, open.element), &voters, (after, VotePart::Voter))
+    };
+    if !vote::has_voice(rules, after) {
+        Some("is the last one who could decide")
+    } else if !vote::can_pass(rules, after) {
+        Some("is needed: without it the vote could not pass any more")
+    } else if vote::counting_part(rules, task) != vote::counting_part(rules, after)
+        && counts_everybody(rules)
+        && lacks_voters()
+    {
+        Some("is the only lead, and some of the voters are missing; reassign the work instead")
+    } else {
+        None
+    }
 }
 
 /// True for the person to whom the work item belongs or belonged. If there are several candidates,

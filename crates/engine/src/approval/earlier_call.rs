@@ -1,9 +1,9 @@
-//! A call that is undone and made again starts another instance. That owes what people had asked for in the
-//! earlier ones.
+//! A call that is made again starts another instance. That owes what people had asked for in the earlier ones.
 
 use bpmn::ElementIndex;
 
-use crate::account::called;
+use crate::account::{called, rests};
+use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
 use crate::instance::{Activity, AddedApprover, Doer, EffectRecord, Instance, Transition};
@@ -13,6 +13,8 @@ use crate::key::{Key, LocalId};
 #[derive(Default)]
 struct Earlier {
     instances: Vec<Key>,
+    /// That of the last visit which stands, as when a line has led back to the call.
+    passed: Option<Key>,
     /// True if the caller has gone back by itself. That is no new round.
     is_same_round: bool,
 }
@@ -28,30 +30,34 @@ impl Earlier {
 
     /// The caller may itself have begun anew. Then its earlier instances have made the call.
     fn of_callers(caller: &Ctx<'_>, call: &Activity) -> Option<Self> {
-        let Self { instances, is_same_round } = Self::of(caller)?;
+        let Self { instances, passed, is_same_round } = Self::of(caller)?;
         let runs = runs_around(caller, call.branch);
         let child = |there: &Ctx<'_>| {
             let node = same_node(caller, call.element, there)?;
             calls_in(there, node, &runs, there.state().visits(node)).find_map(|it| it.1)
         };
-        let instances = instances.iter().filter_map(|it| called::inside(caller, *it, child)?);
-        Some(Self { instances: instances.collect(), is_same_round })
+        let child = |it: Key| called::inside(caller, it, child)?;
+        let instances = instances.into_iter().filter_map(child).collect();
+        Some(Self { instances, passed: passed.and_then(child), is_same_round })
     }
 
     /// None if this run of the caller makes the call for the first time.
     fn of_call(caller: &Ctx<'_>, call: &Activity) -> Option<Self> {
         let (state, runs) = (caller.state(), runs_around(caller, call.branch));
-        if !runs.is_empty() && state.account().cut_at() == 0 {
+        if !runs.is_empty() && state.account().cut_at() == 0 && !state.account().may_have_refusal()
+        {
             return None;
         }
         let mut visits = calls_in(caller, call.element, &runs, call.visit - 1).peekable();
         visits.peek()?;
         let standing = state.visits_that_stand();
-        let undone = visits.take_while(|(number, _)| {
+        let is_undone = |(number, _): &(u32, _)| {
             standing.iter().all(|(_, it)| (it.element, it.number) != (call.element, *number))
-        });
+        };
+        let undone = std::iter::from_fn(|| visits.next_if(is_undone));
+        let instances = undone.filter_map(|it| it.1).collect();
         let is_same_round = super::added_before::is_done_again(caller, call.element);
-        Some(Self { instances: undone.filter_map(|it| it.1).collect(), is_same_round })
+        Some(Self { instances, passed: visits.next().and_then(|it| it.1), is_same_round })
     }
 
     /// Reads those of the same round, each at its node with the id of one here.
@@ -103,17 +109,24 @@ pub(crate) fn in_last<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>) -> T) -> Opt
     called::inside(ctx, *Earlier::of(ctx).filter(|it| it.is_same_round)?.instances.first()?, read)
 }
 
-/// A called instance starts. It gets the temporary steps of the one before.
-pub(crate) fn take_over_steps(ctx: &mut Ctx<'_>) {
+/// A called instance starts. It gets the temporary steps of the one before, except those whose approval stands
+/// for the same values.
+pub(crate) fn take_over_steps(ctx: &mut Ctx<'_>, given: &Variables) {
+    let Some(Earlier { instances, passed, .. }) = Earlier::of(ctx) else { return };
     let of = |there: &Ctx<'_>| {
+        let then = there.state().variables();
+        let is_void = |step: &&InsertedStep| {
+            let mut changed = given.iter().filter(|it| then.get(it.0) != Some(it.1));
+            !instances.is_empty() || changed.any(|it| rests::guards(there, step.element, it.0))
+        };
         let taken = there.state().visits_that_stand().into_iter().flat_map(|it| &it.1.steps);
-        let steps = taken.map(|it| &it.1).chain(there.state().inserted().values());
+        let steps = taken.map(|it| &it.1).filter(is_void).chain(there.state().inserted().values());
         let here = |it: &InsertedStep| {
             Some(InsertedStep { element: same_node(there, it.element, ctx)?, ..it.clone() })
         };
         Vec::from_iter(steps.filter_map(here))
     };
-    let steps = Earlier::of(ctx).and_then(|it| called::inside(ctx, *it.instances.first()?, of));
+    let steps = instances.first().copied().or(passed).and_then(|it| called::inside(ctx, it, of));
     for inserted in steps.unwrap_or_default() {
         if ctx.state().inserted().values().all(|it| *it != inserted) {
             let step = ctx.next_id();

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::Variables;
 use crate::event::{
-    Assigned, Automatic, ClosedHow, Draft, ItemUnit, NewItem, TaskData, TaskOrigin,
+    Assigned, Automatic, ClosedHow, Draft, ItemUnit, NewItem, TaskData, TaskOrigin, VotePart,
 };
 use crate::key::{LocalId, Millis};
 
@@ -205,6 +205,18 @@ impl Task {
     /// Work items on which somebody can act.
     pub fn open_items(&self) -> impl Iterator<Item = (LocalId, &WorkItem)> {
         self.items.iter().filter(|(_, item)| item.is_open()).map(|(id, item)| (*id, item.as_ref()))
+    }
+
+    /// The work items of a part that the rules have given, and that nobody has removed.
+    pub(crate) fn named_places(
+        &self,
+        part: VotePart,
+    ) -> impl Iterator<Item = (LocalId, &WorkItem)> {
+        let ids = self.units.iter().filter(move |it| it.part == part).flat_map(|it| &it.items);
+        let items = ids.map(|id| (*id, self.items[id].as_ref()));
+        items.filter(|(_, it)| {
+            it.added.is_none() && it.state != ItemState::Closed(ClosedHow::Removed)
+        })
     }
 
     /// The unit that a work item belongs to.

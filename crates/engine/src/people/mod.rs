@@ -33,7 +33,7 @@ use crate::approval::{self, vote};
 use crate::ctx::Ctx;
 use crate::data::form::lacks_fields;
 use crate::directory::Directory;
-use crate::event::{Automatic, IncidentCode, TaskData};
+use crate::event::{Automatic, IncidentCode, TaskData, VotePart};
 use crate::instance::Task;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
@@ -223,6 +223,23 @@ pub(crate) fn mean_more_than(
     let held = Vec::from_iter(named.filter_map(|it| it.data.assignee.as_ref()));
     let mut units = meant(ctx, place, rules).into_iter().flat_map(|it| it.0);
     units.any(|unit| !unit.is_empty() && !unit.iter().any(|it| held.contains(&it)))
+}
+
+/// True if a task has as many named places of a part as these rules would give it now. Those that an administrator
+/// has removed count. That of an initiator who is skipped does not, because nobody decides there.
+pub(crate) fn has_all_places(
+    ctx: &Ctx<'_>,
+    site: (LocalId, ElementIndex),
+    rules: &Approval,
+    (task, part): (&Task, VotePart),
+) -> bool {
+    let skipped = ctx.state().initiator().filter(|_| rules.on_self == OnSelf::Skip);
+    let counts = |person: Option<&str>| skipped.is_none() || person != skipped;
+    let held = task.named_places(part).filter(|it| counts(it.1.person())).count();
+    participants(ctx, site.0, site.1, rules).is_ok_and(|found| {
+        let meant = found.units.iter().filter(|it| part == it.part.into() && counts(it.person()));
+        meant.count() <= held + ctx.state().removals_at(site).count()
+    })
 }
 
 /// The people of each unit that the rules of a node find now, and whether somebody is missing who can't be passed

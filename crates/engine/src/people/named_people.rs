@@ -323,12 +323,17 @@ pub(crate) fn next_leader(
     if all.iter().flat_map(|it| &it.1.users).any(|it| it == leaver) {
         return None;
     }
-    let mut replaced = rules.participants.iter().filter_map(found).flat_map(|it| it.replaced);
-    let user = replaced.find_map(|(left, next)| next.filter(|_| left == leaver))?;
     let alone = all.iter().filter(|(as_one, it)| !as_one || it.users.len() == 1);
-    let times = alone.flat_map(|it| it.1.users.iter().chain(&it.1.again)).filter(|it| **it == user);
+    let mut voters = Vec::from_iter(alone.flat_map(|it| it.1.users.iter().chain(&it.1.again)));
+    let initiator = ctx.state().initiator().filter(|_| rules.on_self == OnSelf::Superior);
+    let initiator = initiator.filter(|her| voters.iter().any(|it| it == her));
+    let superior = initiator.map(|it| leaders::instead_of(&desk, rules, it)).unwrap_or_default();
+    voters.extend(&superior.users);
+    let replaced = rules.participants.iter().filter_map(found).flat_map(|it| it.replaced);
+    let mut replaced = replaced.chain(superior.replaced.iter().cloned());
+    let user = replaced.find_map(|(left, next)| next.filter(|_| left == leaver))?;
     Some(Heir {
-        is_meant_twice: times.count() > 1,
+        is_meant_twice: voters.iter().filter(|it| ***it == user).count() > 1,
         why: leaders::next_decides(leaver, &user),
         user,
     })

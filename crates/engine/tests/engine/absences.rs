@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::{Event, ItemState, Task, TaskEvent, VotePart, WorkItem};
+use engine::{ClosedHow, Event, ItemState, Task, TaskEvent, VotePart, WorkItem};
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 
@@ -15,7 +15,7 @@ use crate::support::{Driver, model, script};
 const CHAIN: [&str; 4] = ["m1", "m2", "m3", "m4"];
 const MEMBERS: [&str; 2] = ["g1", "g2"];
 /// Those who may leave or be away.
-const CAST: [&str; 7] = ["m1", "m2", "m3", "ann", "bob", "g1", "g2"];
+const CAST: [&str; 8] = ["m1", "m2", "m3", "ann", "bob", "g1", "g2", "boss"];
 /// Those who may get work from others.
 const HELPERS: [&str; 7] = ["m2", "m3", "m4", "ann", "g1", "x", "y"];
 
@@ -27,6 +27,9 @@ enum Named {
     Group,
     OneOfGroup,
     Assistant,
+    Lead,
+    Skipped,
+    Superior,
 }
 
 impl Named {
@@ -38,6 +41,9 @@ impl Named {
             Self::Group => "who.groups=g".to_owned(),
             Self::OneOfGroup => "who.groups=g/asOne".to_owned(),
             Self::Assistant => "who=help!assist".to_owned(),
+            Self::Lead => "who=boss!lead".to_owned(),
+            Self::Skipped => "who=ines +onSelf=skip".to_owned(),
+            Self::Superior => "who=ines +onSelf=superior".to_owned(),
         }
     }
 
@@ -49,7 +55,8 @@ impl Named {
             Self::UpTo(level) => (1..=level).map(|it| leader(it, left)).collect(),
             Self::Group => MEMBERS.into_iter().filter(|it| !left.contains(it)).collect(),
             Self::OneOfGroup => vec!["one of g"],
-            Self::Assistant => Vec::new(),
+            Self::Superior => vec![leader(1, left)],
+            Self::Assistant | Self::Lead | Self::Skipped => Vec::new(),
         }
     }
 }
@@ -89,8 +96,8 @@ fn holder(item: &WorkItem) -> Option<&str> {
 }
 
 /// The work items that count and were not added.
-fn places(task: &Task) -> impl Iterator<Item = &WorkItem> {
-    let units = task.units.iter().filter(|it| it.part == VotePart::Voter);
+fn places(task: &Task, part: VotePart) -> impl Iterator<Item = &WorkItem> {
+    let units = task.units.iter().filter(move |it| it.part == part);
     units.flat_map(|it| &it.items).map(|it| &*task.items[it]).filter(|it| it.added.is_none())
 }
 
@@ -162,7 +169,12 @@ impl Walk {
                 ItemState::Decided { decision, .. } => decision.as_deref() == Some("approve"),
                 _ => is_by_user(it) && !rejects,
             };
-            let approvals = places(before).filter(approves).count();
+            let is_here = |it: &WorkItem| it.state != ItemState::Closed(ClosedHow::Removed);
+            if places(before, VotePart::Lead).any(is_here) && words[0] != "remove" {
+                let has_lead = places(before, VotePart::Lead).any(|it| approves(&it));
+                return assert!(has_lead, "no lead has approved\n{}", self.told);
+            }
+            let approvals = places(before, VotePart::Voter).filter(approves).count();
             let needed = (self.needs)(self.fewest.saturating_sub(self.removed));
             assert!(
                 approvals >= needed || (self.removed > 0 && approvals + self.removed >= needed),
@@ -170,9 +182,10 @@ impl Walk {
                 self.told
             );
         }
-        let is_owner = self.has_veto && self.removed == 0 && places(before).count() > 1;
+        let is_owner =
+            self.has_veto && self.removed == 0 && places(before, VotePart::Voter).count() > 1;
         let is_lost = !before.items.values().any(|it| it.has_veto);
-        if is_owner && is_lost && rejects && places(before).any(is_by_user) {
+        if is_owner && is_lost && rejects && places(before, VotePart::Voter).any(is_by_user) {
             let is_heir = self.left.contains("m1") && user == Some(leader(1, &self.left));
             assert!(!is_heir || has_ended, "the veto is lost\n{}", self.told);
         }
@@ -237,9 +250,9 @@ impl Walk {
 }
 
 fn participants() -> impl Strategy<Value = Vec<Named>> {
-    use Named::{Assistant, Group, Leader, OneOfGroup, UpTo, User};
+    use Named::{Assistant, Group, Lead, Leader, OneOfGroup, Skipped, Superior, UpTo, User};
     let all = vec![User("ann"), User("bob"), Leader(1), Leader(2), UpTo(2), UpTo(3), Group];
-    let last = select(vec![None, None, None, Some(OneOfGroup), Some(Assistant)]);
+    let last = prop::option::of(select(vec![OneOfGroup, Assistant, Lead, Skipped, Superior]));
     (subsequence(all, 1..=3).prop_shuffle(), last).prop_map(|(mut named, last)| {
         named.retain(|it| !matches!((it, last), (Group, Some(OneOfGroup))));
         named.extend(last);
@@ -255,7 +268,7 @@ proptest! {
         named in participants(),
         mode in 0..MODES.len(),
         more in subsequence(vec!["+order=sequential", "+veto=m1", "back.onlyDissenters=true"], 0..=3),
-        deeds in prop::collection::vec((0u8..25, 0usize..21, 0usize..28), 4..22),
+        deeds in prop::collection::vec((0u8..25, 0usize..24, 0usize..28), 4..22),
     ) {
         let mut walk = Walk::new(named, MODES[mode], &more);
         deeds.into_iter().for_each(|it| walk.does(it));

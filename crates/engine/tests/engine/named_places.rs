@@ -353,3 +353,27 @@ fn only_somebody_who_is_known_to_be_the_head_needs_no_manager() {
         }
     }
 }
+
+#[test]
+fn an_initiator_who_is_skipped_is_not_owed_when_the_task_opens_again() {
+    let acts = "begin; complete a user=ann; return b user=zed to=a; complete a user=ann; \
+                complete b user=zed";
+    says(&below_three("who=ines,ann +mode=all +onSelf=skip", acts), "finished Completed");
+}
+
+#[test]
+fn the_next_manager_replaces_a_superior_who_has_left() {
+    let acts = format!(
+        "begin; complete a user=ann; complete a user=m1; {M1_LEAVES}; return b user=zed to=a; \
+         complete a user=ann; complete a user=m2"
+    );
+    says(&below_three("who=ines,ann +mode=all +onSelf=superior", &acts), "= b");
+}
+
+#[test]
+fn the_only_lead_is_not_removed_while_voters_are_missing() {
+    let rules = "who=boss!lead,ann,bob +mode=all";
+    let removed = "begin; remove a who=boss user=root groups=admin";
+    says(&below_three(rules, &format!("person bob off; {removed}")), "voters are missing");
+    says(&below_three(rules, &format!("person boss; {removed}; complete a user=ann")), "= a");
+}

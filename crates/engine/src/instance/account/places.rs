@@ -18,32 +18,20 @@ pub(crate) struct LostPlace {
     pub(crate) at: u64,
 }
 
-/// The work items of a task that have a vote, each with its part.
-fn places(task: &Task) -> impl Iterator<Item = (VotePart, &WorkItem)> {
-    let deciding = task.units.iter().filter(|unit| unit.part != VotePart::Assist);
-    let items = deciding.flat_map(|unit| unit.items.iter().map(|id| (unit.part, &*task.items[id])));
-    items.filter(|it| it.1.state != ItemState::Closed(ClosedHow::Removed))
-}
-
-fn named(task: &Task, part: VotePart) -> impl Iterator<Item = &WorkItem> {
-    places(task).filter(move |it| it.0 == part && it.1.added.is_none()).map(|it| it.1)
-}
-
 /// The people who had a named place of this part, and have none now. A place that has only got another person
-/// does not count.
-fn dropped(before: &Task, after: &Task, part: VotePart) -> Vec<String> {
-    let count = named(before, part).count().saturating_sub(named(after, part).count());
-    let mut remaining = Vec::from_iter(places(after).map(|it| it.1));
-    let is_gone = |item: &&WorkItem| {
-        let is_same = |it: &&WorkItem| {
-            it.person() == item.person()
-                || (it.substituted_from.is_some()
-                    && it.substituted_from.as_deref() == item.person())
-        };
+/// does not count. That of the initiator never gets one, so she comes first.
+fn dropped(before: &Task, after: &Task, part: VotePart, initiator: Option<&str>) -> Vec<String> {
+    let count = before.named_places(part).count().saturating_sub(after.named_places(part).count());
+    let is_here = |it: &&WorkItem| it.state != ItemState::Closed(ClosedHow::Removed);
+    let mut remaining = Vec::from_iter(after.items.values().map(AsRef::as_ref).filter(is_here));
+    let is_gone = |person: &Option<&str>| {
+        let is_same = |it: &&WorkItem| [it.person(), it.meant_for()].contains(person);
         remaining.iter().position(is_same).map(|at| remaining.remove(at)).is_none()
     };
-    let gone = named(before, part).filter(is_gone).take(count);
-    gone.map(|it| it.person().unwrap_or_default().to_owned()).collect()
+    let mut gone =
+        Vec::from_iter(before.named_places(part).map(|it| it.1.person()).filter(is_gone));
+    gone.sort_by_key(|it| *it != initiator);
+    gone.into_iter().take(count).map(|it| it.unwrap_or_default().to_owned()).collect()
 }
 
 impl Instance {
@@ -80,12 +68,12 @@ impl Instance {
     }
 
     fn enter_losses(&mut self, site: Site, before: &Task, after: &Task) {
-        if named(after, VotePart::Lead).next().is_some() {
+        if after.named_places(VotePart::Lead).next().is_some() {
             return;
         }
-        let (at, has_voter) = (self.revision, named(after, VotePart::Voter).next().is_some());
+        let (at, has_voter) = (self.revision, after.named_places(VotePart::Voter).next().is_some());
         for part in [VotePart::Lead, VotePart::Voter] {
-            for person in dropped(before, after, part) {
+            for person in dropped(before, after, part, self.initiator()) {
                 let was_decisive = part == VotePart::Lead || !has_voter;
                 self.account.seldom().lost_places.push(LostPlace {
                     site,
