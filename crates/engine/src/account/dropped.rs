@@ -1,5 +1,6 @@
 //! When the engine goes back by itself, the lines choose again, with the present values. Somebody may have changed an
-//! unguarded one behind them. That does not take away a node that had refused, or that guards another change.
+//! unguarded one behind them. That does not take away a node that guards another change. And a node that had refused
+//! is taken away only by a choice that has read a new value which is guarded or computed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,7 +13,7 @@ use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_undone_by_engine, refuses};
 use crate::ctx::Ctx;
 use crate::event::{Automatic, DebtKind};
-use crate::instance::{Instance, Visit};
+use crate::instance::{DECISION, Instance, Transition, Visit};
 use crate::model;
 
 /// The id of a debt that comes from an earlier instance of the same call.
@@ -24,6 +25,18 @@ struct Say {
     at: u64,
     undone_at: u64,
     has_refusal: bool,
+    /// True if the last of them has refused.
+    ends_with_refusal: bool,
+}
+
+/// A node that was undone, and that may be owed.
+struct Undone {
+    node: ElementIndex,
+    id: u64,
+    /// The changes of people that are no reason to leave it out.
+    loose: BTreeSet<Arc<str>>,
+    /// If it had refused, the changes that are.
+    reasons: Option<BTreeSet<Arc<str>>>,
 }
 
 /// The debts for such nodes.
@@ -32,12 +45,20 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
     let own = says(ctx).into_iter().filter_map(|(node, say)| {
         let changed = rests::changed(state, Instance::ROOT_BRANCH, say.at, say.at);
         let concerns = changed.iter().any(|it| choices::concerns(ctx, node, &it.name, false));
-        (say.has_refusal || concerns).then(|| (node, say.undone_at, loose_changes(ctx, node, say)))
+        (say.has_refusal || concerns).then(|| Undone {
+            node,
+            id: say.undone_at,
+            loose: loose_changes(ctx, node, say),
+            reasons: say.ends_with_refusal.then(|| firm_changes(ctx, node, say)),
+        })
     });
-    let found = own.chain(of_earlier_call(ctx)).filter_map(|(node, id, mut names)| {
+    let found = own.chain(of_earlier_call(ctx)).filter_map(|undone| {
+        let (node, id, mut names) = (undone.node, undone.id, undone.loose);
         names.retain(|it| may_turn(ctx, node, it));
-        let is_owed = (!names.is_empty() || is_ad_hoc(ctx, node))
-            && is_left_out(ctx, node)
+        let is_owed = is_left_out(ctx, node)
+            && (!names.is_empty()
+                || is_ad_hoc(ctx, node)
+                || undone.reasons.is_some_and(|it| !is_turned_by(ctx, node, &it)))
             && !state.account().is_passed_over_since(node, id)
             && !waivers::covers(ctx, DebtKind::Decision, id);
         let names = names.iter().map(ToString::to_string).collect();
@@ -56,27 +77,78 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
         let is_again = account.asked_again().any(|it| it == node);
         if let Some(opening) = account.opening(node).filter(|_| is_again || forgets) {
             let at = if is_again { opening.at } else { 0 };
-            found
-                .insert(node, Say { at, undone_at, has_refusal: forgets && account.has_refusal() });
+            let has_refusal = forgets && account.has_refusal();
+            found.insert(node, Say { at, undone_at, has_refusal, ends_with_refusal: false });
         }
     }
     for vote in state.decisions() {
         let earlier = found.remove(&vote.element);
         if let Some(undone) = vote.undone.as_ref().filter(|_| is_undone_by_engine(vote)) {
-            let say = Say { at: vote.revision, undone_at: undone.revision, has_refusal: false };
-            let say = earlier.filter(|it| it.undone_at == say.undone_at).unwrap_or(say);
-            found
-                .insert(vote.element, Say { has_refusal: say.has_refusal || refuses(vote), ..say });
+            let earlier = earlier.filter(|it| it.undone_at == undone.revision);
+            let say = Say {
+                at: earlier.map_or(vote.revision, |it| it.at),
+                undone_at: undone.revision,
+                has_refusal: earlier.is_some_and(|it| it.has_refusal) || refuses(vote),
+                ends_with_refusal: is_first_refusal(ctx, vote),
+            };
+            found.insert(vote.element, say);
         }
     }
     found.retain(|_, it| it.undone_at > account.submitted_at());
     found
 }
 
+/// True for a refusal at a node that no refusal of the same round may have led to. Somebody who hears an appeal is not
+/// owed once the refusal is taken back.
+fn is_first_refusal(ctx: &Ctx<'_>, vote: &Transition) -> bool {
+    let leads_here = |it: &Transition| {
+        it.revision < vote.revision
+            && it.element != vote.element
+            && refuses(it)
+            && it.undone.as_ref().map(|it| it.revision)
+                == vote.undone.as_ref().map(|it| it.revision)
+            && can_reach(ctx.model.definition(), [Point::Out(it.element)], None)
+                .contains(&Point::In(vote.element))
+    };
+    refuses(vote) && !ctx.state().decisions().iter().any(leads_here)
+}
+
+/// False for a variable that is only the word of a person.
+fn is_firm(ctx: &Ctx<'_>, name: &str) -> bool {
+    let state = ctx.state();
+    name != DECISION && (!state.was_set_by_person(name) || choices::is_guarded(ctx, name))
+}
+
+/// The other variables that have changed since a node opened.
+fn firm_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<str>> {
+    let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, opened_at(ctx, node, say), 0);
+    changed.into_iter().map(|it| it.name).filter(|it| is_firm(ctx, it)).collect()
+}
+
+/// True if a choice that has read one of these variables has led away from a node.
+fn is_turned_by(ctx: &Ctx<'_>, node: ElementIndex, reasons: &BTreeSet<Arc<str>>) -> bool {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let made = reasons.iter().flat_map(|it| ctx.model.made_of(it));
+    let choosers = BTreeSet::from_iter(made.flat_map(|it| ctx.model.choosing_by(&it)));
+    let leads_there =
+        |from, wall| can_reach(definition, [Point::In(from)], wall).contains(&Point::In(node));
+    state.way().into_iter().any(|(branch, index)| {
+        let path = &state.branch(branch).path;
+        let (at, next) = (path[index].element, path.get(index + 1));
+        let leads_away =
+            || leads_there(at, None) && next.is_none_or(|it| !leads_there(it.element, Some(at)));
+        choosers.contains(&at) && (ctx.model.around(node).any(|it| it == at) || leads_away())
+    })
+}
+
+fn opened_at(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> u64 {
+    let opening = ctx.state().account().opening(node).unwrap_or_default();
+    if opening.at <= say.at { opening.at } else { opening.chosen_before }
+}
+
 /// The variables that people have changed between the opening of a node and its undoing.
 fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<str>> {
-    let (state, opening) = (ctx.state(), ctx.state().account().opening(node).unwrap_or_default());
-    let opened = if opening.at <= say.at { opening.at } else { opening.chosen_before };
+    let (state, opened) = (ctx.state(), opened_at(ctx, node, say));
     let changes = state.account().changes_at(opened).take_while(|it| it.0 < say.undone_at);
     let written = changes.filter(|it| it.1.is_by_person()).flat_map(|it| &it.1.before);
     let written = BTreeSet::from_iter(written.map(|it| &it.0));
@@ -85,7 +157,7 @@ fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<st
 }
 
 /// The same for the instance that this one replaces, with the changes that people have made in a caller.
-fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<(ElementIndex, u64, BTreeSet<Arc<str>>)> {
+fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
     let is_loose = |name: &Arc<str>| {
         calls::is_any_caller(ctx, &|caller| {
             let (state, at) = (caller.state(), caller.state().changed_at(name));
@@ -99,14 +171,21 @@ fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<(ElementIndex, u64, BTreeSet<Arc<str>>)
         let [then, now] = [there, ctx].map(|it| it.state().variables());
         let changed = now.iter().filter(|it| then.get(it.0) != Some(it.1)).map(|it| it.0.clone());
         let changed = BTreeSet::from_iter(changed);
-        let mut nodes = BTreeSet::new();
+        let mut nodes = BTreeMap::new();
         for vote in there.state().decisions() {
             let node = earlier_call::same_node(there, vote.element, ctx);
             let guards = |node| changed.iter().any(|it| choices::concerns(ctx, node, it, false));
-            nodes.extend(node.filter(|it| refuses(vote) || guards(*it)));
+            let node = node.filter(|it| refuses(vote) || guards(*it) || nodes.contains_key(it));
+            nodes.extend(node.map(|it| (it, is_first_refusal(there, vote))));
         }
+        let firm = changed.iter().filter(|it| is_firm(there, it) && is_firm(ctx, it)).cloned();
+        let firm = BTreeSet::from_iter(firm);
         let loose = BTreeSet::from_iter(changed.into_iter().filter(is_loose));
-        Vec::from_iter(nodes.into_iter().map(|it| (it, OF_EARLIER_CALL, loose.clone())))
+        let undone = |(node, has_refused): (_, bool)| {
+            let reasons = has_refused.then(|| firm.clone());
+            Undone { node, id: OF_EARLIER_CALL, loose: loose.clone(), reasons }
+        };
+        Vec::from_iter(nodes.into_iter().map(undone))
     };
     earlier_call::in_last(ctx, read).unwrap_or_default()
 }

@@ -142,7 +142,10 @@ fn heir_of(
         let why = format!("{leaver} has left, so the work goes back to {user}");
         return Some(Heir { user, why, is_meant_twice: false });
     }
-    people::next_leader(ctx, site, rules, leaver).filter(|_| item.added.is_none())
+    let mut leavers = item.substituted_from.as_deref().into_iter().chain([leaver]);
+    leavers
+        .find_map(|it| people::next_leader(ctx, site, rules, it))
+        .filter(|_| item.added.is_none())
 }
 
 /// The work item of an heir whose vote can stand for this one too, and what it inherits. Where the place is owed,

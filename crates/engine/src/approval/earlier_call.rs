@@ -2,8 +2,8 @@
 
 use bpmn::ElementIndex;
 
-use crate::account::{called, rests};
-use crate::command::Variables;
+use crate::account::called;
+use crate::back;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
 use crate::instance::{Activity, AddedApprover, Doer, EffectRecord, Instance, Transition};
@@ -110,14 +110,12 @@ pub(crate) fn in_last<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>) -> T) -> Opt
 }
 
 /// A called instance starts. It gets the temporary steps of the one before, except those whose approval stands
-/// for the same values.
-pub(crate) fn take_over_steps(ctx: &mut Ctx<'_>, given: &Variables) {
+/// and guards no value.
+pub(crate) fn take_over_steps(ctx: &mut Ctx<'_>) {
     let Some(Earlier { instances, passed, .. }) = Earlier::of(ctx) else { return };
     let of = |there: &Ctx<'_>| {
-        let then = there.state().variables();
         let is_void = |step: &&InsertedStep| {
-            let mut changed = given.iter().filter(|it| then.get(it.0) != Some(it.1));
-            !instances.is_empty() || changed.any(|it| rests::guards(there, step.element, it.0))
+            !instances.is_empty() || !back::rules_of(there, step.element).guarded.is_empty()
         };
         let taken = there.state().visits_that_stand().into_iter().flat_map(|it| &it.1.steps);
         let steps = taken.map(|it| &it.1).filter(is_void).chain(there.state().inserted().values());

@@ -69,7 +69,7 @@ pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Re
         ctx.emit(RootCaller { root });
     }
     crate::account::rules::inherit(ctx);
-    approval::earlier_call::take_over_steps(ctx, &given);
+    approval::earlier_call::take_over_steps(ctx);
     begin(ctx, element, given);
     if let Some(due) = acknowledge {
         approval::await_acknowledge(ctx, element, due);

@@ -238,7 +238,7 @@ pub(crate) fn has_all_places(
     let held = task.named_places(part).filter(|it| counts(it.1.person())).count();
     participants(ctx, site.0, site.1, rules).is_ok_and(|found| {
         let meant = found.units.iter().filter(|it| part == it.part.into() && counts(it.person()));
-        meant.count() <= held + ctx.state().removals_at(site).count()
+        meant.count() <= held + ctx.state().places_removed_at(site, part)
     })
 }
 

@@ -255,22 +255,22 @@ fn a_reject_in_one_run_is_no_lost_reject_of_another() {
 }
 
 #[test]
-fn a_line_back_to_a_call_keeps_a_step_that_has_rejected_or_is_outdated() {
+fn a_line_back_to_a_call_keeps_a_step_that_has_rejected_or_guards() {
     let caller = "start s -> c\nCALL\nflow c -> d\nuser d who=ines -> x
         xor x -> c [= again], pay default\njob pay -> e\nend e";
     let called =
         "start s -> k\nuser k who=kim -> b\nuser b who=bob +guarded=amount +onReject=line -> e
         end e";
-    for (said, amount, comes_again) in
-        [("reject", 100, true), ("approve", 900, true), ("approve", 100, false)]
+    for (said, guard, comes_again) in
+        [("reject", "", true), ("approve", "+guarded=amount", true), ("approve", "", false)]
     {
-        let mut family = Family::start(caller, called);
+        let mut family = Family::start(caller, &called.replace("+guarded=amount", guard));
         family.run(1, "insert before=b who=tom user=kim; complete k user=kim");
         family.run(1, &format!("complete b user=tom decision={said}"));
         if said == "approve" {
             family.run(1, "complete b user=bob");
         }
-        family.caller(&format!("complete d user=ines $again=true $amount={amount}"));
+        family.caller("complete d user=ines $again=true");
         assert_eq!(family.members[2].instance.inserted().len(), usize::from(comes_again), "{said}");
     }
 }

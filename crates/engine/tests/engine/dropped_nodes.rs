@@ -185,3 +185,38 @@ fn a_move_to_an_earlier_task_names_the_added_approver_that_it_drops() {
         assert_eq!(printed.contains("WAIVED"), is_named, "{printed}");
     }
 }
+
+/// The CFO may ask Law, whose reject leads past a clerk to a rejected end. `LINE` is the condition for Law.
+const REFERRED: &str =
+    "start ks -> z\nuser z who=cfo +guarded=amount -> x\nxor x -> l [= LINE], ke default
+    user l who=law -> y\nxor y -> n [= decision = \"reject\"], ke default\nuser n who=clerk -> no
+    end ke outcome=ok\nend no outcome=no rejected";
+
+#[test]
+fn only_the_new_value_leaves_out_a_node_that_has_rejected() {
+    for (line, refers, is_paid) in [
+        ("decision = \"legal\"", "decision=legal", false),
+        ("kind = \"law\"", "$kind=law", false),
+        ("amount > 50", "", true),
+    ] {
+        let inner = REFERRED.replace("LINE", line);
+        let call = "<callActivity id=\"k\"><extensionElements><zeebe:calledElement processId=\"child\"/>\
+            </extensionElements></callActivity>\nflow k -> j";
+        for part in [&format!("sub k -> j {{\n{inner}\n}}"), call] {
+            let caller = format!(
+                "start s -> f\nand f -> k, b\n{part}\nuser b who=bob -> j\nand j -> pay\n{PAY}"
+            );
+            let mut family = started(&caller, &inner);
+            family.child(&format!(
+                "complete z user=cfo {refers}; complete l user=law decision=reject"
+            ));
+            family.caller("complete b user=bob $amount=9");
+            if family.state().contains('n') {
+                family.caller("complete n user=clerk");
+            }
+            family.child("complete z user=cfo $kind=it");
+            let is_stopped = !stops(&family).is_empty();
+            assert_eq!((family.state() == "pay", is_stopped), (is_paid, !is_paid), "{line} {part}");
+        }
+    }
+}

@@ -377,3 +377,27 @@ fn the_only_lead_is_not_removed_while_voters_are_missing() {
     says(&below_three(rules, &format!("person bob off; {removed}")), "voters are missing");
     says(&below_three(rules, &format!("person boss; {removed}; complete a user=ann")), "= a");
 }
+
+#[test]
+fn a_removed_lead_does_not_count_as_a_removed_voter() {
+    let acts = "person bob off; begin; remove a who=l1 user=root groups=admin; \
+                remove a who=l2 user=root groups=admin";
+    says(&below_three("who=l1!lead,l2!lead,ann,bob +mode=all", acts), "voters are missing");
+}
+
+#[test]
+fn no_voter_is_owed_beside_a_lead_who_was_added() {
+    let acts = "person x; begin; add a user=l1 who=x; remove a who=l1 user=root groups=admin; complete a user=x; \
+                person bob off; return b user=zed to=a; complete a user=x; complete b user=zed";
+    says(&below_three("who=l1!lead,ann,bob +mode=all", acts), "finished Completed");
+}
+
+#[test]
+fn a_veto_moves_up_if_a_manager_and_the_substitute_have_left() {
+    let acts = format!(
+        "person m1 leader=m2 away=sub:0:999999; begin; return a user=ann to=d resubmit=straight_back; \
+         {M1_LEAVES}; person sub off; complete d user=ines; complete a user=m2 decision=reject"
+    );
+    let rules = "who=ann,bob who.leader=1 +mode=vote +passAt=2 +veto=m1";
+    says(&below_three(rules, &acts), "finished Rejected");
+}

@@ -19,8 +19,8 @@ pub(super) type Site = (LocalId, ElementIndex);
 pub(super) struct People {
     /// The added approvers of tasks that have ended, and those whom an administrator has removed.
     added: Vec<(Site, AddedApprover)>,
-    /// When an administrator removed an approver, until the rules choose the people again.
-    removals: Vec<(Site, u64)>,
+    /// When an administrator removed an approver, until the rules choose the people again. A named one has a part.
+    removals: Vec<(Site, u64, Option<VotePart>)>,
     /// Who has done work that was meant for the initiator, and where.
     stand_ins: BTreeSet<(ElementIndex, String)>,
     /// The last visit of each node where people have had a say that does not stand, and when it was lost.
@@ -144,6 +144,12 @@ impl Instance {
         removals.filter(move |it| self.is_same_task(it.0, site)).map(|it| it.1)
     }
 
+    /// How many of these had a named place of a part.
+    pub(crate) fn places_removed_at(&self, site: Site, part: VotePart) -> usize {
+        let removals = self.people().into_iter().flat_map(|it| &it.removals);
+        removals.filter(|it| it.2 == Some(part) && self.is_same_task(it.0, site)).count()
+    }
+
     /// True if somebody has ever done the work of the initiator at a node, however it came to them.
     pub(crate) fn has_done_her_work(&self, node: ElementIndex, person: &str) -> bool {
         self.people().is_some_and(|it| it.stand_ins.iter().any(|it| it.0 == node && it.1 == person))
@@ -210,7 +216,7 @@ impl Instance {
             removes |= it.is_waived;
             it.is_waived
         });
-        let removal = removes.then_some((site, self.revision));
+        let removal = removes.then_some((site, self.revision, None));
         let people = &mut self.account.seldom().people;
         people.added = added;
         people.removals.extend(removal);
@@ -253,7 +259,9 @@ impl Instance {
             return;
         }
         let open = &self.activities[&id];
-        let removal = ((open.branch, open.element), self.revision);
+        let unit =
+            self.task(id).and_then(|it| it.unit_of(item)).filter(|_| removed.added.is_none());
+        let removal = ((open.branch, open.element), self.revision, unit.map(|it| it.part));
         let added = self.added_approver(item);
         let people = &mut self.account.seldom().people;
         people.removals.push(removal);

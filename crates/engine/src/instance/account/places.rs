@@ -8,7 +8,7 @@ use crate::event::{ClosedHow, Inheritance, TaskOpened, TaskOrigin, VotePart};
 use crate::instance::{Instance, ItemState, Task, WorkItem};
 use crate::key::LocalId;
 
-/// A named place that the engine has taken out of a task, where no named lead remained.
+/// A named place that the engine has taken out of a task, where no lead decides instead.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LostPlace {
     site: Site,
@@ -18,12 +18,16 @@ pub(crate) struct LostPlace {
     pub(crate) at: u64,
 }
 
+fn is_here(item: &WorkItem) -> bool {
+    item.state != ItemState::Closed(ClosedHow::Removed)
+}
+
 /// The people who had a named place of this part, and have none now. A place that has only got another person
 /// does not count. That of the initiator never gets one, so she comes first.
 fn dropped(before: &Task, after: &Task, part: VotePart, initiator: Option<&str>) -> Vec<String> {
     let count = before.named_places(part).count().saturating_sub(after.named_places(part).count());
-    let is_here = |it: &&WorkItem| it.state != ItemState::Closed(ClosedHow::Removed);
-    let mut remaining = Vec::from_iter(after.items.values().map(AsRef::as_ref).filter(is_here));
+    let mut remaining =
+        Vec::from_iter(after.items.values().map(AsRef::as_ref).filter(|it| is_here(it)));
     let is_gone = |person: &Option<&str>| {
         let is_same = |it: &&WorkItem| [it.person(), it.meant_for()].contains(person);
         remaining.iter().position(is_same).map(|at| remaining.remove(at)).is_none()
@@ -72,7 +76,10 @@ impl Instance {
             return;
         }
         let (at, has_voter) = (self.revision, after.named_places(VotePart::Voter).next().is_some());
-        for part in [VotePart::Lead, VotePart::Voter] {
+        let leads = after.units.iter().filter(|it| it.part == VotePart::Lead);
+        let has_added_lead = leads.flat_map(|it| &it.items).any(|it| is_here(&after.items[it]));
+        for part in [VotePart::Lead].into_iter().chain((!has_added_lead).then_some(VotePart::Voter))
+        {
             for person in dropped(before, after, part, self.initiator()) {
                 let was_decisive = part == VotePart::Lead || !has_voter;
                 self.account.seldom().lost_places.push(LostPlace {
