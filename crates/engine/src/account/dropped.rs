@@ -5,15 +5,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, SubProcessKind};
+use bpmn::{ElementIndex, ElementKind, Mode, SubProcessKind};
+use expr::Value;
 
 use super::recount::Retry;
 use super::{Entry, Point, calls, can_reach, choices, rests, still_to_come, tokens, waivers};
 use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_undone_by_engine, refuses};
+use crate::back::rules_of;
+use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::event::{Automatic, DebtKind};
-use crate::instance::{DECISION, Instance, Transition, Visit};
+use crate::event::{Automatic, BackKind, DebtKind, UndoneBy};
+use crate::instance::{DECISION, Instance, Transition, Visit, is_digest};
 use crate::model;
 
 /// The id of a debt that comes from an earlier instance of the same call.
@@ -25,7 +28,7 @@ struct Say {
     at: u64,
     undone_at: u64,
     has_refusal: bool,
-    /// True if the last of them has refused.
+    /// True if a refusal was its last word.
     ends_with_refusal: bool,
 }
 
@@ -35,8 +38,8 @@ struct Undone {
     id: u64,
     /// The changes of people that are no reason to leave it out.
     loose: BTreeSet<Arc<str>>,
-    /// If it had refused, the changes that are.
-    reasons: Option<BTreeSet<Arc<str>>>,
+    /// If it had refused, the earlier values of those that are.
+    reasons: Option<Variables>,
 }
 
 /// The debts for such nodes.
@@ -49,7 +52,7 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
             node,
             id: say.undone_at,
             loose: loose_changes(ctx, node, say),
-            reasons: say.ends_with_refusal.then(|| firm_changes(ctx, node, say)),
+            reasons: say.ends_with_refusal.then(|| firm_changes(ctx, opened_at(ctx, node, say))),
         })
     });
     let found = own.chain(of_earlier_call(ctx)).filter_map(|undone| {
@@ -89,7 +92,8 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
                 at: earlier.map_or(vote.revision, |it| it.at),
                 undone_at: undone.revision,
                 has_refusal: earlier.is_some_and(|it| it.has_refusal) || refuses(vote),
-                ends_with_refusal: is_first_refusal(ctx, vote),
+                ends_with_refusal: earlier.is_some_and(|it| it.ends_with_refusal)
+                    || is_last_word(ctx, vote),
             };
             found.insert(vote.element, say);
         }
@@ -98,19 +102,37 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     found
 }
 
-/// True for a refusal at a node that no refusal of the same round may have led to. Somebody who hears an appeal is not
-/// owed once the refusal is taken back.
-fn is_first_refusal(ctx: &Ctx<'_>, vote: &Transition) -> bool {
-    let leads_here = |it: &Transition| {
+/// True for a refusal that was the last word of its node. It is not if the node, or somebody before it, has decided
+/// anew. Nor is somebody owed who has only heard an appeal against another refusal.
+fn is_last_word(ctx: &Ctx<'_>, vote: &Transition) -> bool {
+    let counts = |it: &&Transition| match it.undone.as_ref().map(|it| it.operation) {
+        None | Some(UndoneBy::Ended(_) | UndoneBy::Back(BackKind::ByCaller)) => true,
+        Some(_) => is_undone_by_engine(it),
+    };
+    if !refuses(vote) || !counts(&vote) {
+        return false;
+    }
+    let all = ctx.state().decisions().iter().filter(counts);
+    let until = vote.undone.as_ref().map_or(u64::MAX, |it| it.revision);
+    let is_renewed = |earlier: &Transition, (after, before): (u64, u64)| {
+        let mut between = all.clone().filter(|it| after < it.revision && it.revision < before);
+        let needs_all = rules_of(ctx, earlier.element).mode == Mode::All;
+        let by_anybody = earlier.revision == after && !needs_all;
+        between.any(|it| {
+            it.element == earlier.element && (by_anybody || it.operator == earlier.operator)
+        })
+    };
+    let mut before = all.clone().filter(|it| {
         it.revision < vote.revision
             && it.element != vote.element
-            && refuses(it)
-            && it.undone.as_ref().map(|it| it.revision)
-                == vote.undone.as_ref().map(|it| it.revision)
             && can_reach(ctx.model.definition(), [Point::Out(it.element)], None)
                 .contains(&Point::In(vote.element))
-    };
-    refuses(vote) && !ctx.state().decisions().iter().any(leads_here)
+    });
+    let since = (vote.revision, until);
+    !is_renewed(vote, since)
+        && !before.any(|it| {
+            is_renewed(it, since) || (refuses(it) && !is_renewed(it, (it.revision, vote.revision)))
+        })
 }
 
 /// False for a variable that is only the word of a person.
@@ -119,25 +141,36 @@ fn is_firm(ctx: &Ctx<'_>, name: &str) -> bool {
     name != DECISION && (!state.was_set_by_person(name) || choices::is_guarded(ctx, name))
 }
 
-/// The other variables that have changed since a node opened.
-fn firm_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<str>> {
-    let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, opened_at(ctx, node, say), 0);
-    changed.into_iter().map(|it| it.name).filter(|it| is_firm(ctx, it)).collect()
+/// The other variables that have changed since a revision, as they were then.
+fn firm_changes(ctx: &Ctx<'_>, since: u64) -> Variables {
+    let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, since, 0).into_iter();
+    let firm = changed.filter(|it| is_firm(ctx, &it.name));
+    firm.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null))).collect()
 }
 
-/// True if a choice that has read one of these variables has led away from a node.
-fn is_turned_by(ctx: &Ctx<'_>, node: ElementIndex, reasons: &BTreeSet<Arc<str>>) -> bool {
+/// True if a node is skipped for one of these variables, or if lines would lead to it with these values.
+fn is_turned_by(ctx: &Ctx<'_>, node: ElementIndex, then: &Variables) -> bool {
     let (state, definition) = (ctx.state(), ctx.model.definition());
-    let made = reasons.iter().flat_map(|it| ctx.model.made_of(it));
-    let choosers = BTreeSet::from_iter(made.flat_map(|it| ctx.model.choosing_by(&it)));
-    let leads_there =
-        |from, wall| can_reach(definition, [Point::In(from)], wall).contains(&Point::In(node));
+    let made = BTreeSet::from_iter(then.keys().flat_map(|it| ctx.model.made_of(it)));
+    let choosers = BTreeSet::from_iter(made.iter().flat_map(|it| ctx.model.choosing_by(it)));
+    // Nobody knows the earlier value of a local copy, or of a large variable.
+    let is_unknown = |name: &Arc<str>| match then.get(name) {
+        Some(value) => is_digest(value),
+        None => made.contains(&**name) && !state.variables().contains_key(name),
+    };
+    let would_lead_there = |branch, visit: &Visit| {
+        let Some(choice) = choices::choice_of(visit) else { return false };
+        let values = Variables::from_iter(choice.inputs.clone().into_iter().chain(then.clone()));
+        let is_known = !choices::read_at(ctx, visit.element).any(is_unknown);
+        let flows = choices::would_take(ctx, branch, visit, is_known.then_some(&values));
+        let targets = flows.into_iter().map(|it| Point::In(definition.flow(it).target));
+        can_reach(definition, targets, Some(visit.element)).contains(&Point::In(node))
+    };
     state.way().into_iter().any(|(branch, index)| {
-        let path = &state.branch(branch).path;
-        let (at, next) = (path[index].element, path.get(index + 1));
-        let leads_away =
-            || leads_there(at, None) && next.is_none_or(|it| !leads_there(it.element, Some(at)));
-        choosers.contains(&at) && (ctx.model.around(node).any(|it| it == at) || leads_away())
+        let visit = &state.branch(branch).path[index];
+        (choosers.contains(&visit.element) || ctx.model.lines_call_beans(visit.element))
+            && (ctx.model.around(node).any(|it| it == visit.element)
+                || would_lead_there(branch, visit))
     })
 }
 
@@ -156,7 +189,7 @@ fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<st
     changed.filter(|it| !it.is_by_submit && written.contains(&it.name)).map(|it| it.name).collect()
 }
 
-/// The same for the instance that this one replaces, with the changes that people have made in a caller.
+/// The same for the instances that this one replaces, with the changes that people have made in a caller.
 fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
     let is_loose = |name: &Arc<str>| {
         calls::is_any_caller(ctx, &|caller| {
@@ -167,27 +200,35 @@ fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
                 && !choices::is_guarded(caller, name)
         })
     };
+    let mut decided = BTreeSet::new();
     let read = |there: &Ctx<'_>| {
         let [then, now] = [there, ctx].map(|it| it.state().variables());
         let changed = now.iter().filter(|it| then.get(it.0) != Some(it.1)).map(|it| it.0.clone());
         let changed = BTreeSet::from_iter(changed);
-        let mut nodes = BTreeMap::new();
+        let reasons = |vote: &Transition| {
+            let firm = changed.iter().filter(|it| is_firm(there, it) && is_firm(ctx, it));
+            let old = firm.map(|it| (it.clone(), then.get(it).cloned().unwrap_or(Value::Null)));
+            Variables::from_iter(old.chain(firm_changes(there, vote.revision - 1)))
+        };
+        let (mut nodes, newer) = (BTreeMap::new(), decided.clone());
         for vote in there.state().decisions() {
             let node = earlier_call::same_node(there, vote.element, ctx);
-            let guards = |node| changed.iter().any(|it| choices::concerns(ctx, node, it, false));
-            let node = node.filter(|it| refuses(vote) || guards(*it) || nodes.contains_key(it));
-            nodes.extend(node.map(|it| (it, is_first_refusal(there, vote))));
+            let Some(node) = node.filter(|it| !newer.contains(it)) else { continue };
+            decided.insert(node);
+            if is_last_word(there, vote) {
+                nodes.insert(node, Some(reasons(vote)));
+            } else if refuses(vote)
+                || changed.iter().any(|it| choices::concerns(ctx, node, it, false))
+            {
+                nodes.entry(node).or_default();
+            }
         }
-        let firm = changed.iter().filter(|it| is_firm(there, it) && is_firm(ctx, it)).cloned();
-        let firm = BTreeSet::from_iter(firm);
         let loose = BTreeSet::from_iter(changed.into_iter().filter(is_loose));
-        let undone = |(node, has_refused): (_, bool)| {
-            let reasons = has_refused.then(|| firm.clone());
-            Undone { node, id: OF_EARLIER_CALL, loose: loose.clone(), reasons }
-        };
+        let undone =
+            |(node, reasons)| Undone { node, id: OF_EARLIER_CALL, loose: loose.clone(), reasons };
         Vec::from_iter(nodes.into_iter().map(undone))
     };
-    earlier_call::in_last(ctx, read).unwrap_or_default()
+    earlier_call::in_round(ctx, read).into_iter().flatten().collect()
 }
 
 /// True for a variable that nobody guards and the file does not compute, if it chooses at or before a node.

@@ -104,9 +104,10 @@ pub(crate) fn same_node(from: &Ctx<'_>, node: ElementIndex, to: &Ctx<'_>) -> Opt
     to.model.definition().find(&from.element(node).id).filter(|_| is_same)
 }
 
-/// Reads the instance that this one replaces within the same round.
-pub(crate) fn in_last<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>) -> T) -> Option<T> {
-    called::inside(ctx, *Earlier::of(ctx).filter(|it| it.is_same_round)?.instances.first()?, read)
+/// Reads the instances that this one replaces within the same round, newest first.
+pub(crate) fn in_round<T>(ctx: &Ctx<'_>, mut read: impl FnMut(&Ctx<'_>) -> T) -> Vec<T> {
+    let earlier = Earlier::of(ctx).filter(|it| it.is_same_round).unwrap_or_default();
+    earlier.instances.iter().filter_map(|it| called::inside(ctx, *it, &mut read)).collect()
 }
 
 /// A called instance starts. It gets the temporary steps of the one before, except those whose approval stands

@@ -197,6 +197,7 @@ fn only_the_new_value_leaves_out_a_node_that_has_rejected() {
     for (line, refers, is_paid) in [
         ("decision = \"legal\"", "decision=legal", false),
         ("kind = \"law\"", "$kind=law", false),
+        ("decision = \"legal\" or amount > 5000", "decision=legal", false),
         ("amount > 50", "", true),
     ] {
         let inner = REFERRED.replace("LINE", line);
@@ -218,5 +219,46 @@ fn only_the_new_value_leaves_out_a_node_that_has_rejected() {
             let is_stopped = !stops(&family).is_empty();
             assert_eq!((family.state() == "pay", is_stopped), (is_paid, !is_paid), "{line} {part}");
         }
+    }
+}
+
+/// Bob and Bea can change the amount while `inner` runs as a called process.
+fn beside_two(inner: &str) -> Family {
+    let caller = format!(
+        "start s -> f\nand f -> k, b\n<callActivity id=\"k\"><extensionElements>\
+        <zeebe:calledElement processId=\"child\"/></extensionElements></callActivity>\nflow k -> j
+        user b who=bob -> c\nuser c who=bea -> j\nand j -> pay\n{PAY}"
+    );
+    started(&caller, inner)
+}
+
+#[test]
+fn the_last_word_of_a_node_is_owed_in_every_later_call() {
+    let inner = REFERRED.replace("LINE", "decision = \"legal\"");
+    let (refers, rejects) =
+        ("complete z user=cfo decision=legal", "complete l user=law decision=reject");
+    for (who, then, is_owed) in [
+        ("who=law", "", true),
+        ("who=law,lou +mode=all +waitAll=true", "; complete l user=lou", true),
+        ("who=law", "; retract l user=law", false),
+    ] {
+        let mut family = beside_two(&inner.replace("who=law", who));
+        family.child(&format!("{refers}; {rejects}{then}"));
+        family.caller("complete b user=bob $amount=900; complete c user=bea $amount=950");
+        family.child("complete z user=cfo");
+        assert_eq!(stops(&family).contains("l lacks the approval"), is_owed, "{who}{then}");
+    }
+}
+
+#[test]
+fn a_reject_that_a_drawn_round_has_settled_is_not_owed_again() {
+    for (line, refers) in [("decision = \"legal\"", "decision=legal"), ("amount > 50", "")] {
+        let inner = REFERRED.replace("LINE", line).replace("who=clerk -> no", "who=clerk -> z");
+        let mut family = beside_two(inner.trim_end_matches("end no outcome=no rejected"));
+        family.child(&format!("complete z user=cfo {refers}; complete l user=law decision=reject"));
+        family.child("complete n user=clerk $amount=9; complete z user=cfo");
+        family.caller("complete b user=bob $amount=10; complete c user=bea");
+        family.child("complete z user=cfo");
+        assert_eq!(family.state(), "pay", "{line}");
     }
 }
