@@ -217,7 +217,8 @@ impl Walk<'_, '_> {
         // On another way, it could have computed anything, and could have ended in any way.
         if let Some(turned) = turned {
             let unknown = |name: Arc<str>| turned.makes(&name, None, step.until);
-            outcome.extend(OUTCOME_VARIABLES.map(Arc::from).map(unknown));
+            let ends = OUTCOME_VARIABLES.into_iter().filter(|_| !is_called_again(ctx, step));
+            outcome.extend(ends.map(Arc::from).map(unknown));
             made.extend(makers.into_keys().map(unknown));
             self.turned.get_or_insert(turned);
         }
@@ -267,4 +268,12 @@ impl Walk<'_, '_> {
         }
         all
     }
+}
+
+/// True for a rejected call that a line has led back to. How it would have ended does not matter any more.
+fn is_called_again(ctx: &Ctx<'_>, step: Step<'_>) -> bool {
+    let mut later = ctx.state().branch(step.spot.branch).path[step.spot.index + 1..].iter();
+    let is_rejected = |child| called::inside(ctx, child, called::is_rejected) == Some(true);
+    later.any(|it| it.element == step.visit.element)
+        && step.visit.called.last().copied().is_some_and(is_rejected)
 }
