@@ -267,11 +267,12 @@ fn a_reject_that_a_drawn_round_has_settled_is_not_owed_again() {
 fn a_second_call_may_leave_out_the_guard_that_rejected_a_higher_amount() {
     let caller = format!(
         "start s -> k\n<callActivity id=\"k\"><extensionElements><zeebe:calledElement processId=\"child\"/>\
-        </extensionElements></callActivity>\nflow k -> x\nuser d who=ines -> k
+        </extensionElements></callActivity>\nflow k -> x\nuser d who=ines -> t
+        eval t do==amount*2 result=twice -> k
         xor x -> d [= calledOutcomeClass = \"rejected\"], b default\nuser b who=bob -> pay\n{PAY}"
     );
     let called = "start s -> x\nxor x -> a [= amount > 50], f default
-        user a who=cfo +guarded=amount -> e\nuser f who=fin -> e\nend e";
+        user a who=cfo +guarded=amount,twice -> e\nuser f who=fin -> e\nend e";
     for (amount, is_paid) in [(9, true), (100, false)] {
         let mut family = started(&caller, called);
         family.child("complete a user=cfo decision=reject");

@@ -209,7 +209,9 @@ impl Walk<'_, '_> {
             called::inside(ctx, child, walk).unwrap_or_else(gone);
         *results = variables;
         let (mut made, mut outcome) = (Vec::new(), Vec::new());
-        if let Some(cause) = turned.as_ref().or(lost.as_ref()) {
+        let cause = turned.as_ref().or(lost.as_ref()).filter(|_| !is_called_again(ctx, step));
+        let may_end_otherwise = cause.is_some();
+        if let Some(cause) = cause {
             made = self.may_have_set(step, cause);
             self.judge_exits(step, cause, |it| refusals::catches_thrown(ctx, it));
         }
@@ -217,7 +219,7 @@ impl Walk<'_, '_> {
         // On another way, it could have computed anything, and could have ended in any way.
         if let Some(turned) = turned {
             let unknown = |name: Arc<str>| turned.makes(&name, None, step.until);
-            let ends = OUTCOME_VARIABLES.into_iter().filter(|_| !is_called_again(ctx, step));
+            let ends = OUTCOME_VARIABLES.into_iter().filter(|_| may_end_otherwise);
             outcome.extend(ends.map(Arc::from).map(unknown));
             made.extend(makers.into_keys().map(unknown));
             self.turned.get_or_insert(turned);
@@ -270,7 +272,7 @@ impl Walk<'_, '_> {
     }
 }
 
-/// True for a rejected call that a line has led back to. How it would have ended does not matter any more.
+/// True for a rejected call that a line has led back to. How else it could have ended does not matter.
 fn is_called_again(ctx: &Ctx<'_>, step: Step<'_>) -> bool {
     let mut later = ctx.state().branch(step.spot.branch).path[step.spot.index + 1..].iter();
     let is_rejected = |child| called::inside(ctx, child, called::is_rejected) == Some(true);
