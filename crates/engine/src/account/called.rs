@@ -22,8 +22,8 @@ use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::event::{DebtKind, Outcome, OutcomeClass};
 use crate::flow::route;
-use crate::instance::{ActivityState, Instance, Measure, OUTCOME_VARIABLES, Visit};
-use crate::key::Key;
+use crate::instance::{ActivityState, Instance, Measure, OUTCOME_VARIABLES, Place, Visit};
+use crate::key::{Key, LocalId};
 use crate::model::readers::{Reader, at_place};
 use crate::model::{self, Role};
 use crate::{approval, is_refusal};
@@ -41,6 +41,16 @@ fn running(state: &Instance) -> impl Iterator<Item = Key> {
         ActivityState::Call(call) => call.child,
         _ => None,
     })
+}
+
+/// True if a branch waits for an instance that has ended without completing. The news of that is on its way.
+pub(super) fn is_failing(ctx: &Ctx<'_>, branch: LocalId) -> bool {
+    let Place::Activity(id) = ctx.state().branch(branch).at else { return false };
+    let Some(ActivityState::Call(call)) = ctx.state().activity(id).map(|it| &it.state) else {
+        return false;
+    };
+    let child = call.child.and_then(|it| ctx.library.instance(it));
+    child.is_some_and(|it| it.outcome().is_some_and(|it| it.class != OutcomeClass::Completed))
 }
 
 /// True if something was done in a running call that can't be taken back. The news of that may still
@@ -255,7 +265,7 @@ pub(crate) fn computes(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
         || visit.called.iter().any(|child| inside(ctx, *child, has_computed) == Some(true))
 }
 
-pub(super) fn is_rejected(ctx: &Ctx<'_>) -> bool {
+fn is_rejected(ctx: &Ctx<'_>) -> bool {
     ctx.state().outcome().is_some_and(|it| it.class == OutcomeClass::Rejected)
 }
 

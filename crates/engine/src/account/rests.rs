@@ -351,6 +351,10 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
         (was_there && concerns(it))
             || (is_later(it) && calls::hands_back_guarded(ctx, node, &it.name))
     });
+    // A new call must not come before the news that this one was refused.
+    if !changed.is_empty() && is_at(state, branch, node) && called::is_failing(ctx, branch) {
+        return Vec::new();
+    }
     changed.into_iter().map(|it| it.name).collect()
 }
 

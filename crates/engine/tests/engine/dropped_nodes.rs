@@ -282,3 +282,37 @@ fn a_second_call_may_leave_out_the_guard_that_rejected_a_higher_amount() {
         assert_eq!(family.state() == "pay", is_paid, "{}", family.state());
     }
 }
+
+const THRESHOLD: &str = "start s -> x\nxor x -> a [= amount > 50], f default
+    user a who=cfo +guarded=amount -> y\nuser f who=fin -> y
+    xor y -> no [= decision = \"reject\"], e default\nend e outcome=ok\nend no outcome=no error=NO";
+const CALL_K: &str = "<callActivity id=\"k\"><extensionElements><zeebe:calledElement processId=\"child\" \
+    propagateAllChildVariables=\"true\"/></extensionElements></callActivity>";
+
+#[test]
+fn the_error_of_a_refused_call_comes_before_a_new_call_for_its_changed_value() {
+    for end in ["error=NO", "rejected error=NO"] {
+        let caller = format!(
+            "start s -> k\n{CALL_K}\nflow k -> pay\nboundary b on=k error=NO -> no
+            end no outcome=no rejected\n{PAY}"
+        );
+        let mut family = started(&caller, &THRESHOLD.replace("error=NO", end));
+        family.child("complete a user=cfo decision=reject $amount=9");
+        assert_eq!((family.state(), family.members.len()), ("rejected no".into(), 2), "{end}");
+    }
+}
+
+#[test]
+fn a_fork_with_a_call_is_not_done_again_after_a_second_round() {
+    let caller = format!(
+        "start s -> d\nuser d who=ines -> f\nand f -> k, l\n{CALL_K}\nflow k -> j
+        user l who=law +guarded=amount -> j\nand j -> x
+        xor x -> d [= decision = \"reject\"], pay default\n{PAY}"
+    );
+    let mut family = started(&caller, THRESHOLD);
+    family.caller("complete d user=ines; complete l user=law decision=reject");
+    family.child("complete a user=cfo");
+    family.caller("complete d user=ines $amount=9; complete l user=law");
+    family.child("complete f user=fin");
+    assert_eq!(family.state(), "pay");
+}

@@ -16,7 +16,7 @@ use crate::data::computed::{self, Anew};
 use crate::data::evaluate::{self, DECISIONS};
 use crate::data::node_form;
 use crate::element::{business_rule_task, io_mapping};
-use crate::instance::{DECISION, OUTCOME_VARIABLES};
+use crate::instance::{DECISION, OUTCOME_VARIABLES, Visit};
 use crate::model;
 
 impl Walk<'_, '_> {
@@ -209,9 +209,7 @@ impl Walk<'_, '_> {
             called::inside(ctx, child, walk).unwrap_or_else(gone);
         *results = variables;
         let (mut made, mut outcome) = (Vec::new(), Vec::new());
-        let cause = turned.as_ref().or(lost.as_ref()).filter(|_| !is_called_again(ctx, step));
-        let may_end_otherwise = cause.is_some();
-        if let Some(cause) = cause {
+        if let Some(cause) = turned.as_ref().or(lost.as_ref()) {
             made = self.may_have_set(step, cause);
             self.judge_exits(step, cause, |it| refusals::catches_thrown(ctx, it));
         }
@@ -219,12 +217,17 @@ impl Walk<'_, '_> {
         // On another way, it could have computed anything, and could have ended in any way.
         if let Some(turned) = turned {
             let unknown = |name: Arc<str>| turned.makes(&name, None, step.until);
-            let ends = OUTCOME_VARIABLES.into_iter().filter(|_| may_end_otherwise);
-            outcome.extend(ends.map(Arc::from).map(unknown));
+            outcome.extend(OUTCOME_VARIABLES.map(Arc::from).map(unknown));
             made.extend(makers.into_keys().map(unknown));
             self.turned.get_or_insert(turned);
         }
         self.judge(step, refused.map(|it| it.unknown()), &LeftOut::refusal());
+        if is_called_again(ctx, step.visit) {
+            outcome.clear();
+            made.retain(|(name, it)| {
+                !OUTCOME_VARIABLES.contains(&&**name) && it.as_ref().is_none_or(|it| it.is_by_file)
+            });
+        }
         values.set(made.iter().chain(&outcome).cloned());
         made.retain(|_| call.all_out || call.own.all_out || ctx.results_stay_local(element));
         made.extend(outcome);
@@ -272,10 +275,11 @@ impl Walk<'_, '_> {
     }
 }
 
-/// True for a rejected call that a line has led back to. How else it could have ended does not matter.
-fn is_called_again(ctx: &Ctx<'_>, step: Step<'_>) -> bool {
-    let mut later = ctx.state().branch(step.spot.branch).path[step.spot.index + 1..].iter();
-    let is_rejected = |child| called::inside(ctx, child, called::is_rejected) == Some(true);
-    later.any(|it| it.element == step.visit.element)
-        && step.visit.called.last().copied().is_some_and(is_rejected)
+/// True for a call that a line has led back to. How else it could have ended does not matter any more, nor what a
+/// worker might have set on another way.
+fn is_called_again(ctx: &Ctx<'_>, call: &Visit) -> bool {
+    let is_later = |it: &Visit| it.element == call.element && it.number > call.number;
+    ctx.state().visits(call.element) > call.number
+        && ctx.model.around(call.element).all(|it| ctx.element(it).extras().repeat.is_none())
+        && ctx.state().visits_that_stand().iter().any(|it| is_later(it.1))
 }
