@@ -149,7 +149,7 @@ fn firm_changes(ctx: &Ctx<'_>, since: u64) -> Variables {
 }
 
 /// True if a node is skipped for one of these variables, or if lines would lead to it with these values.
-fn is_turned_by(ctx: &Ctx<'_>, node: ElementIndex, then: &Variables) -> bool {
+pub(super) fn is_turned_by(ctx: &Ctx<'_>, node: ElementIndex, then: &Variables) -> bool {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let made = BTreeSet::from_iter(then.keys().flat_map(|it| ctx.model.made_of(it)));
     let choosers = BTreeSet::from_iter(made.iter().flat_map(|it| ctx.model.choosing_by(it)));

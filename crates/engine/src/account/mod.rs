@@ -32,6 +32,7 @@ pub(crate) mod elsewhere;
 pub(crate) mod open_work;
 pub(crate) mod debts;
 mod dropped;
+mod earlier_rounds;
 pub(crate) mod recount;
 pub(crate) mod last_check;
 pub(crate) mod waivers;
