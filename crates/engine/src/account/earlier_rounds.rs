@@ -8,15 +8,16 @@ use expr::Value;
 
 use super::called::inside;
 use super::words::is_approval;
-use super::{Entry, calls, dropped, has_effect, rests, waivers, way};
+use super::{Entry, calls, dropped, pays, rests, waivers, way};
 use crate::approval::earlier_call::same_node;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{DebtKind, OutcomeClass};
+use crate::instance::Visit;
 use crate::key::Key;
 
-/// The debt for the oldest such approval before the newest visit of a call. Once work has gone out, later values are
+/// The debt for the oldest such approval before the newest visit of a call. Once work has paid, later values are
 /// for another round.
 pub(super) fn lost_guard(ctx: &Ctx<'_>, newest: Spot) -> Option<Entry> {
     let (state, last) = (ctx.state(), newest.visit(ctx.state()));
@@ -30,10 +31,7 @@ pub(super) fn lost_guard(ctx: &Ctx<'_>, newest: Spot) -> Option<Entry> {
     let mut found = None;
     for spot in before.into_iter().rev() {
         let visit = spot.visit(state);
-        let has_worked = |it: &Key| ctx.library.instance(*it).is_none_or(|it| it.has_told_work());
-        if visit.called.iter().any(has_worked)
-            || (visit.called.is_empty() && has_effect(ctx.element(visit.element)))
-        {
+        if has_paid(ctx, visit) {
             break;
         }
         let Some(child) = visit.called.last().filter(|_| visit.element == last.element) else {
@@ -47,6 +45,14 @@ pub(super) fn lost_guard(ctx: &Ctx<'_>, newest: Spot) -> Option<Entry> {
         later.push(*child);
     }
     found
+}
+
+/// True for work that is marked as a payment, and for a call that has done some.
+fn has_paid(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let has_any =
+        |there: &Ctx<'_>| there.state().visits_that_stand().iter().any(|it| has_paid(there, it.1));
+    pays(ctx.element(visit.element))
+        || visit.called.iter().any(|it| inside(ctx, *it, has_any) == Some(true))
 }
 
 /// The variables that people have changed since the instance of a visit approved them, and about which none of the

@@ -321,18 +321,22 @@ fn a_fork_with_a_call_is_not_done_again_after_a_second_round() {
 fn a_later_call_does_not_leave_out_the_guard_of_a_changed_value() {
     let caller = format!(
         "start s -> k\n{CALL_K}\nflow k -> r\nuser r who=rev -> x
-        xor x -> k [= decision = \"rework\"], pay default\n{PAY}"
+        xor x -> mail [= decision = \"rework\"], pay default\njob mail -> k\n{PAY}"
     );
-    for (spares, amount, is_paid) in
-        [("seen = true", 900, false), ("seen = true", 100, true), ("amount < 50", 9, true)]
+    let (flag, threshold) =
+        (("seen = true", "eval t do==true result=seen"), ("amount < 50", "task t"));
+    for ((spares, step), amount, is_paid) in
+        [(flag, 900, false), (flag, 100, true), (threshold, 9, true)]
     {
         let called = format!(
-            "start s -> x\nxor x -> e [= {spares}], a default\nuser a who=cfo +guarded=amount -> t
-            eval t do==true result=seen -> e\nend e"
+            "start s -> m\nuser m who=max -> x\nxor x -> e [= {spares}], a default\nuser a who=cfo +guarded=amount -> t
+            {step} -> e\nend e"
         );
         let mut family = started(&caller, &called);
-        family.child("complete a user=cfo");
+        family.child("complete m user=max; complete a user=cfo");
         family.caller(&format!("complete r user=rev decision=rework $amount={amount}"));
+        family.caller("complete-job mail");
+        family.child("complete m user=max");
         family.caller("complete r user=rev decision=approve");
         says(&stops(&family), if is_paid { "" } else { "amount has changed since k" });
         assert_eq!(family.state() == "pay", is_paid, "{spares} {amount}");
