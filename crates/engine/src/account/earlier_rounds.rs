@@ -13,9 +13,10 @@ use crate::approval::earlier_call::same_node;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::event::{DebtKind, OutcomeClass};
+use crate::event::DebtKind;
 use crate::instance::Visit;
 use crate::key::Key;
+use crate::model;
 
 /// The debt for the oldest such approval before the newest visit of a call. Once work has paid, later values are
 /// for another round.
@@ -34,15 +35,15 @@ pub(super) fn lost_guard(ctx: &Ctx<'_>, newest: Spot) -> Option<Entry> {
         if has_paid(ctx, visit) {
             break;
         }
-        let Some(child) = visit.called.last().filter(|_| visit.element == last.element) else {
-            continue;
-        };
-        let names = inside(ctx, *child, |there| unasked(ctx, spot, there, &later));
+        let broken_off = state.account().broken_off(visit).map(|it| it.child);
+        let child = visit.called.last().copied().or(broken_off);
+        let Some(child) = child.filter(|_| visit.element == last.element) else { continue };
+        let names = inside(ctx, child, |there| unasked(ctx, spot, there, &later));
         let names = Vec::from_iter(names.unwrap_or_default());
         if !names.is_empty() && !waivers::covers(ctx, DebtKind::Value, visit.gave) {
             found = Some(Entry { names, ..Entry::new(DebtKind::Value, state, spot, visit.gave) });
         }
-        later.push(*child);
+        later.push(child);
     }
     found
 }
@@ -55,13 +56,19 @@ fn has_paid(ctx: &Ctx<'_>, visit: &Visit) -> bool {
         || visit.called.iter().any(|it| inside(ctx, *it, has_any) == Some(true))
 }
 
-/// The variables that people have changed since the instance of a visit approved them, and about which none of the
+/// The variables that have changed since the instance of a visit approved them, and about which none of the
 /// `later` instances has asked that guard. The first of these is the newest.
 fn unasked(ctx: &Ctx<'_>, spot: Spot, there: &Ctx<'_>, later: &[Key]) -> BTreeSet<String> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let handed = |name: &str| calls::handed(ctx.model, visit.element, name);
-    let mut changed = rests::changed(state, spot.branch, visit.left, 0);
-    changed.retain(|it| it.was_set() && state.writer_of(&it.name).is_some());
+    let mut changed = rests::changed(state, spot.branch, visit.left.max(visit.gave), 0);
+    // A script may take the next item of a list.
+    let is_result = |name: &str| {
+        ctx.model.definition().elements.iter().flat_map(model::results).any(|it| it == name)
+    };
+    changed
+        .retain(|it| it.was_set() && (state.writer_of(&it.name).is_some() || !is_result(&it.name)));
+    let is_firm = |it: &&rests::Changed| it.is_by_initiator || state.writer_of(&it.name).is_none();
     let mut found = BTreeSet::new();
     for node in approved_nodes(there) {
         let guards = |it: &&rests::Changed| {
@@ -69,7 +76,7 @@ fn unasked(ctx: &Ctx<'_>, spot: Spot, there: &Ctx<'_>, later: &[Key]) -> BTreeSe
             made.any(|it| rests::guards(there, node, &it))
         };
         let guarded = Vec::from_iter(changed.iter().filter(guards));
-        let reasons = guarded.iter().copied().chain(changed.iter().filter(|it| it.is_by_initiator));
+        let reasons = guarded.iter().copied().chain(changed.iter().filter(is_firm));
         let reasons = BTreeSet::from_iter(reasons.flat_map(|it| ctx.model.made_of(&it.name)));
         let has_asked = |then: &Ctx<'_>| {
             let node = same_node(there, node, then);
@@ -99,15 +106,11 @@ fn unasked(ctx: &Ctx<'_>, spot: Spot, there: &Ctx<'_>, later: &[Key]) -> BTreeSe
     found
 }
 
-/// The nodes that people have approved in an instance that has completed.
+/// The nodes that people have approved, however the instance has ended.
 fn approved_nodes(ctx: &Ctx<'_>) -> Vec<ElementIndex> {
-    let state = ctx.state();
-    let has_completed = state.outcome().is_some_and(|it| it.class == OutcomeClass::Completed);
-    let visits =
-        way::current(ctx.model.definition(), state, None).into_iter().map(|it| it.visit(state));
-    let approved = visits.filter(|it| {
-        has_completed
-            && !it.decided.is_empty()
+    let visits = way::current(ctx.model.definition(), ctx.state(), None).into_iter();
+    let approved = visits.map(|it| it.visit(ctx.state())).filter(|it| {
+        !it.decided.is_empty()
             && it.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()))
     });
     approved.map(|it| it.element).collect()

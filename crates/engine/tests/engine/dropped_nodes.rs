@@ -342,3 +342,40 @@ fn a_later_call_does_not_leave_out_the_guard_of_a_changed_value() {
         assert_eq!(family.state() == "pay", is_paid, "{spares} {amount}");
     }
 }
+
+#[test]
+fn a_guard_of_a_call_that_was_refused_is_not_left_out_either() {
+    let caller = format!(
+        "start s -> k\n{CALL_K}\nflow k -> x\nboundary b on=k error=NO -> r\nuser r who=rev -> k
+        xor x -> r [= calledOutcomeClass = \"rejected\"], pay default\n{PAY}"
+    );
+    for (end, change) in [
+        ("rejected", "complete r user=rev $amount=900 $kind=office"),
+        ("error=NO", "complete r user=rev $amount=900 $kind=office"),
+        ("rejected", "set $amount=900; complete r user=rev $kind=office"),
+    ] {
+        let called = format!(
+            "start s -> g\n{BY_KIND}\nuser m who=law -> y
+            xor y -> no [= decision = \"reject\"], e default\nend e outcome=ok\nend no outcome=no {end}"
+        );
+        let mut family = started(&caller, &called);
+        family.child("complete a user=cfo; complete m user=law decision=reject");
+        family.caller(change);
+        family.child("complete m user=law");
+        says(&stops(&family), "amount has changed since k");
+    }
+}
+
+#[test]
+fn a_job_that_a_line_has_repeated_does_not_stop_the_second_call() {
+    let caller = format!(
+        "start s -> q\njob q -> k\n{CALL_K}\nflow k -> x\nuser d who=ines -> q
+        xor x -> d [= calledOutcomeClass = \"rejected\"], pay default\n{PAY}"
+    );
+    let mut family = started(&caller, "start s -> a\nuser a who=cfo +guarded=amount -> e\nend e");
+    family.caller("complete-job q $left=5");
+    family.child("complete a user=cfo decision=reject");
+    family.caller("complete d user=ines $amount=9; complete-job q $left=5");
+    family.child("complete a user=cfo");
+    assert_eq!(family.state(), "pay");
+}

@@ -222,7 +222,7 @@ impl Walk<'_, '_> {
             self.turned.get_or_insert(turned);
         }
         self.judge(step, refused.map(|it| it.unknown()), &LeftOut::refusal());
-        if is_called_again(ctx, step.visit) {
+        if is_done_again(ctx, step.visit) {
             outcome.clear();
             made.retain(|(name, it)| {
                 !OUTCOME_VARIABLES.contains(&&**name) && it.as_ref().is_none_or(|it| it.is_by_file)
@@ -275,11 +275,11 @@ impl Walk<'_, '_> {
     }
 }
 
-/// True for a call that a line has led back to. How else it could have ended does not matter any more, nor what a
-/// worker might have set on another way.
-fn is_called_again(ctx: &Ctx<'_>, call: &Visit) -> bool {
-    let is_later = |it: &Visit| it.element == call.element && it.number > call.number;
-    ctx.state().visits(call.element) > call.number
-        && ctx.model.around(call.element).all(|it| ctx.element(it).extras().repeat.is_none())
+/// True for a call or a job that a line has led back to. How else it could have ended does not matter any more, nor
+/// what else a worker might have set.
+pub(super) fn is_done_again(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let is_later = |it: &Visit| it.element == visit.element && it.number > visit.number;
+    ctx.state().visits(visit.element) > visit.number
+        && ctx.model.around(visit.element).all(|it| ctx.element(it).extras().repeat.is_none())
         && ctx.state().visits_that_stand().iter().any(|it| is_later(it.1))
 }

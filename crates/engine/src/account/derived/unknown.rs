@@ -9,6 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, SubProcessKind, Text, Trigger};
 use expr::Value;
 
+use super::results::is_done_again;
 use super::stale::{Made, Stale, Values};
 use super::{Step, Walk, began_at};
 use crate::account::choices::LeftOut;
@@ -42,7 +43,13 @@ impl Walk<'_, '_> {
             self.judge_exits(step, &cause, |it| refusals::catches_thrown(ctx, it));
         }
         let mut made = self.may_have_set(step, &cause);
-        made.extend(answered.map(|name| cause.may_make(name, step.until)));
+        let mut anew = None;
+        if is_done_again(ctx, step.visit) {
+            made.clear();
+            anew = ctx.state().effects().get((element, ctx.state().visits(element)));
+        }
+        let kept = answered.filter(|name| anew.is_none_or(|it| !it.answered.contains(*name)));
+        made.extend(kept.map(|name| cause.may_make(name, step.until)));
         made
     }
 
