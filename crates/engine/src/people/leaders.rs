@@ -184,12 +184,11 @@ fn too_short(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
     }
     let why = match directory.leader_of(last) {
         Some(_) => Some(format!("the leaders above {last} form a circle")),
-        None => {
-            other_top(directory, last).map(|it| format!("neither {last} nor {it} has a leader"))
-        }
+        None => other_top(directory, last)
+            .map(|it| format!("{last} has no leader, but the head of the company may be {it}")),
     };
     let Some(why) = why else { return end };
-    Gap::new(GapKind::Lost, format!("{why}, so a head must be entered as their own leader"))
+    Gap::new(GapKind::Lost, format!("{why} (enter the right leader; only a head is their own)"))
 }
 
 /// Somebody besides this person who leads others and has no leader.

@@ -191,6 +191,7 @@ impl Tracer<'_> {
             },
             ItemChange::Inherited(it) => TraceEntry {
                 people: vec![it.from.clone()],
+                message: Some(format!("{} has left, so {} decides for both", it.from, it.to)),
                 ..self.at_place(item, "task.inherited")
             },
             ItemChange::Read => self.at_place(item, "task.read"),
