@@ -44,7 +44,7 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
         }
     }
     let mut people = done.vote.as_deref().and_then(|task| unapproved(rules, task, done));
-    for person in dropped(state, (spot.branch, visit.element), rules, done.revision) {
+    for person in lost_people(state, (spot.branch, visit.element), rules, done.revision) {
         people.get_or_insert_default().push(person.to_owned());
     }
     if let Some(people) = people {
@@ -59,7 +59,7 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
 }
 
 /// The people whose places a node had lost by a revision, and without whom it passes more easily.
-pub(crate) fn dropped<'s>(
+pub(crate) fn lost_people<'s>(
     state: &'s Instance,
     site: (LocalId, ElementIndex),
     rules: &Approval,

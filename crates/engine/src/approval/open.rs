@@ -35,7 +35,7 @@ pub(crate) fn open(
     // The people from before were chosen by values that have changed, or some of them are lost.
     if earlier(ctx).is_some()
         && (!rests::of_people(ctx, branch, element).is_empty()
-            || debts::dropped(ctx.state(), (branch, element), rules, u64::MAX).next().is_some())
+            || debts::lost_people(ctx.state(), (branch, element), rules, u64::MAX).next().is_some())
     {
         choose_anew(ctx, branch);
     }

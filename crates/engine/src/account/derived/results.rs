@@ -222,7 +222,7 @@ impl Walk<'_, '_> {
             self.turned.get_or_insert(turned);
         }
         self.judge(step, refused.map(|it| it.unknown()), &LeftOut::refusal());
-        if is_done_again(ctx, step.visit) {
+        if has_later_visit(ctx, step.visit) {
             outcome.clear();
             made.retain(|(name, it)| {
                 !OUTCOME_VARIABLES.contains(&&**name) && it.as_ref().is_none_or(|it| it.is_by_file)
@@ -277,7 +277,7 @@ impl Walk<'_, '_> {
 
 /// True for a call or a job that a line has led back to. How else it could have ended does not matter any more, nor
 /// what else a worker might have set.
-pub(super) fn is_done_again(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+pub(super) fn has_later_visit(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     let is_later = |it: &Visit| it.element == visit.element && it.number > visit.number;
     ctx.state().visits(visit.element) > visit.number
         && ctx.model.around(visit.element).all(|it| ctx.element(it).extras().repeat.is_none())

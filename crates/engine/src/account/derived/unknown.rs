@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, SubProcessKind, Text, Trigger};
 use expr::Value;
 
-use super::results::is_done_again;
+use super::results::has_later_visit;
 use super::stale::{Made, Stale, Values};
 use super::{Step, Walk, began_at};
 use crate::account::choices::LeftOut;
@@ -44,7 +44,7 @@ impl Walk<'_, '_> {
         }
         let mut made = self.may_have_set(step, &cause);
         let mut anew = None;
-        if is_done_again(ctx, step.visit) {
+        if has_later_visit(ctx, step.visit) {
             made.clear();
             anew = ctx.state().effects().get((element, ctx.state().visits(element)));
         }
