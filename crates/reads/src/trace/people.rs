@@ -389,8 +389,7 @@ fn assigned_word(how: AssignedHow) -> &'static str {
     }
 }
 
-/// The kind of the entry for a closed work item, and the reason. The item of the person who
-/// returned a task is closed by the return, which has its own entry.
+/// The kind and reason of the entry for a closed work item. A return has its own entry for the item that it closes.
 fn closed_words(how: ClosedHow) -> (&'static str, &'static str) {
     match how {
         ClosedHow::Superseded => ("task.cancelled", "superseded"),
