@@ -2,6 +2,7 @@
 // killed. The browser reaches the three nodes through a balancer, so no step may rest on what one node remembers.
 
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, test } from 'node:test';
 import { DingTalk } from './platforms/dingtalk.js';
 import { Feishu } from './platforms/feishu.js';
@@ -161,6 +162,7 @@ async function client({ platform, open }) {
 const request = ({ front, ids }, id) =>
   front.post('/v1/instances', {
     definition_key: 'trip',
+    request_id: randomUUID(),
     initiator: ids[id],
     variables: { purpose: PURPOSE, bonus: 777 },
   });

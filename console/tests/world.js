@@ -104,19 +104,21 @@ class Server {
     return kill(this.child);
   }
 
-  /** Calls the API. A refusal is thrown. A text or a buffer is sent as it is. */
+  /**
+   * Calls the API. A refusal is thrown. A text or a buffer is sent as it is. Leaders move in a new cluster and when a node
+   * comes back, so a call that meets a move is repeated.
+   */
   async call(method, path, body, type = 'application/json') {
     const sent = typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
     const headers = { 'content-type': type, ...this.headers };
-    const answer = await fetch(this.url + path, {
-      method,
-      headers,
-      body: sent,
-      signal: AbortSignal.timeout(PATIENCE_MS),
-    });
-    const reply = await answer.json();
-    assert(answer.ok, `${path}: ${reply.code} ${reply.detail} ${reply.findings?.map(it => it.message) ?? ''}`);
-    return reply;
+    for (const end = Date.now() + PATIENCE_MS; ; await pause(50)) {
+      const signal = AbortSignal.timeout(PATIENCE_MS);
+      const answer = await fetch(this.url + path, { method, headers, body: sent, signal });
+      const reply = await answer.json();
+      if (reply.code === 'UNAVAILABLE' && Date.now() < end) continue;
+      assert(answer.ok, `${path}: ${reply.code} ${reply.detail} ${reply.findings?.map(it => it.message) ?? ''}`);
+      return reply;
+    }
   }
 
   get = path => this.call('GET', path);
