@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{CallActivity, Element, ElementIndex, ElementKind, Mapping, Repeat};
+use bpmn::{CallActivity, Element, ElementIndex, ElementKind, Mapping, Repeat, Text};
 use expr::Value;
 
 use super::refusals::Read;
@@ -291,6 +291,27 @@ pub(super) fn had_approved(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
         .and_then(|call| inside(ctx, call.child, |there| calls::approved(there, None, false)));
     let names = calls::handed(ctx.model, visit.element, name);
     approved.is_some_and(|approved| names.iter().any(|it| approved.contains(it)))
+}
+
+/// True if an earlier visit of a call has started another process than the last, and an approval there guards a
+/// variable.
+pub(super) fn was_approved_in_another_process(
+    ctx: &Ctx<'_>,
+    call: ElementIndex,
+    name: &str,
+) -> bool {
+    let state = ctx.state();
+    let ElementKind::CallActivity(rules) = &ctx.element(call).kind else { return false };
+    if state.visits(call) < 2 || matches!(rules.called, Text::Literal(_)) {
+        return false;
+    }
+    let (last, names) = (state.account().called(call), calls::handed(ctx.model, call, name));
+    let has_approved = |there: &Ctx<'_>| {
+        last.is_some_and(|it| it.key != there.state().definition().key)
+            && calls::approved(there, None, false).iter().any(|it| names.contains(it))
+    };
+    let visits = state.visits_that_stand().into_iter().filter(|it| it.1.element == call);
+    visits.flat_map(|it| &it.1.called).any(|it| inside(ctx, *it, has_approved) == Some(true))
 }
 
 /// The variables that a called instance guards, and of which the caller has values that nobody there has approved.

@@ -95,10 +95,7 @@ fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
 /// Decisions and flags count as they were, because lines that spare somebody a second round say nothing about a value.
 pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, name: &Arc<str>) -> bool {
     let (state, definition, visit) = (ctx.state(), ctx.model.definition(), spot.visit(ctx.state()));
-    let leads_there = |flows: &[FlowIndex]| {
-        let from = Vec::from_iter(flows.iter().map(|it| Point::In(definition.flow(*it).target)));
-        way::still_to_come(definition, &from).contains(&visit.element)
-    };
+    let leads_there = |flows: &[FlowIndex]| way::leads_to(definition, flows, visit.element);
     let way = state.way().into_iter().filter(|it| !state.is_of_another_run(it.0, spot.branch));
     let since = way.map(|(branch, index)| Spot { branch, index }.visit(state));
     let choices = since.filter(|it| it.gave > visit.gave);

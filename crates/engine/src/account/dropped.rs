@@ -5,22 +5,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Mode, SubProcessKind};
+use bpmn::{ElementIndex, ElementKind, FlowIndex, Mode, SubProcessKind};
 use expr::Value;
 
 use super::recount::Retry;
-use super::{Entry, Point, calls, can_reach, choices, rests, still_to_come, tokens, waivers};
+use super::{Entry, Point, calls, can_reach, choices, rests, still_to_come, tokens, waivers, way};
 use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_undone_by_engine, refuses};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::evaluate;
 use crate::event::{Automatic, BackKind, DebtKind, UndoneBy};
+use crate::flow::route;
 use crate::instance::{DECISION, Instance, Transition, Visit, is_digest};
-use crate::model;
+use crate::{element, model};
 
 /// The id of a debt that comes from an earlier instance of the same call.
-const OF_EARLIER_CALL: u64 = 1;
+pub(super) const OF_EARLIER_CALL: u64 = 1;
 
 /// What people have said at a node before the engine undid it.
 #[derive(Clone, Copy)]
@@ -148,30 +150,49 @@ fn firm_changes(ctx: &Ctx<'_>, since: u64) -> Variables {
     firm.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null))).collect()
 }
 
-/// True if a node is skipped for one of these variables, or if lines would lead to it with these values.
-pub(super) fn is_turned_by(ctx: &Ctx<'_>, node: ElementIndex, then: &Variables) -> bool {
+/// True if the new values of some variables have left a node out. Either a skip or lines would lead to it with the
+/// old ones, or nothing that could lead to it reads anything else.
+fn is_turned_by(ctx: &Ctx<'_>, node: ElementIndex, then: &Variables) -> bool {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let made = BTreeSet::from_iter(then.keys().flat_map(|it| ctx.model.made_of(it)));
-    let choosers = BTreeSet::from_iter(made.iter().flat_map(|it| ctx.model.choosing_by(it)));
     // Nobody knows the earlier value of a local copy, or of a large variable.
     let is_unknown = |name: &Arc<str>| match then.get(name) {
         Some(value) => is_digest(value),
         None => made.contains(&**name) && !state.variables().contains_key(name),
     };
-    let would_lead_there = |branch, visit: &Visit| {
-        let Some(choice) = choices::choice_of(visit) else { return false };
-        let values = Variables::from_iter(choice.inputs.clone().into_iter().chain(then.clone()));
-        let is_known = !choices::read_at(ctx, visit.element).any(is_unknown);
-        let flows = choices::would_take(ctx, branch, visit, is_known.then_some(&values));
-        let targets = flows.into_iter().map(|it| Point::In(definition.flow(it).target));
-        can_reach(definition, targets, Some(visit.element)).contains(&Point::In(node))
-    };
-    state.way().into_iter().any(|(branch, index)| {
-        let visit = &state.branch(branch).path[index];
-        (choosers.contains(&visit.element) || ctx.model.lines_call_beans(visit.element))
-            && (ctx.model.around(node).any(|it| it == visit.element)
-                || would_lead_there(branch, visit))
-    })
+    let lead_there = |flows: &[FlowIndex]| way::leads_to(definition, flows, node);
+    let mut has_only_these = Vec::new();
+    for (branch, index) in state.way() {
+        let (visit, read) = (&state.branch(branch).path[index], &mut Vec::new());
+        let (at, mut calls_beans, mut is_turned) = (visit.element, false, false);
+        let skips = rules_of(ctx, at).auto_skip.iter().chain(element::skip_of(ctx, branch, at));
+        for skip in skips.filter(|_| ctx.model.around(node).any(|it| it == at)) {
+            read.extend(ctx.model.read_by(skip));
+            calls_beans |= ctx.model.has_bean_call(skip);
+            is_turned |= evaluate::value_with(ctx, branch, skip, then) == Ok(Value::Bool(false))
+                && evaluate::value(ctx, branch, skip) != Ok(Value::Bool(false));
+        }
+        if let Some(choice) = choices::choice_of(visit)
+            && lead_there(&choices::would_take(ctx, branch, visit, None))
+        {
+            let old = Variables::from_iter(choice.inputs.clone().into_iter().chain(then.clone()));
+            let old = route::choose(ctx, branch, at, &old).ok().flatten();
+            read.extend(choices::read_at(ctx, at));
+            calls_beans |= ctx.model.lines_call_beans(at);
+            is_turned |= old.is_some_and(|mut it| {
+                it.flows.retain(|it| !choice.flows.contains(it));
+                lead_there(&it.flows)
+            });
+        }
+        let reads_these = read.iter().any(|it| made.contains(&***it));
+        if is_turned && reads_these && !calls_beans && !read.iter().copied().any(is_unknown) {
+            return true;
+        }
+        if calls_beans || !read.is_empty() {
+            has_only_these.push(!calls_beans && read.iter().all(|it| made.contains(&***it)));
+        }
+    }
+    !has_only_these.is_empty() && has_only_these.into_iter().all(|it| it)
 }
 
 fn opened_at(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> u64 {
@@ -251,7 +272,7 @@ fn is_ad_hoc(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 }
 
 /// True if the flow has gone past a node of its main way, or has skipped it.
-fn is_left_out(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+pub(super) fn is_left_out(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let state = ctx.state();
     let is_skip = |it: &Visit| match &it.done {
         Some(done) => done.automatic == Some(Automatic::Skipped),

@@ -1,124 +1,145 @@
-//! If a line leads back to a call, the newest instance answers for the values. But it may have left out somebody who
-//! guards one, and who has approved another value in an earlier instance.
+//! If a line leads back to a call, the new instance answers for the values. It may leave out a guard that has approved
+//! another value in an earlier instance only as a new request would: a flag or a word is no reason.
+
+mod reasons;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Text};
 use expr::Value;
 
+use self::reasons::Renewal;
 use super::called::inside;
+use super::dropped::{self, OF_EARLIER_CALL};
+use super::recount::Retry;
 use super::words::is_approval;
-use super::{Entry, calls, dropped, pays, rests, waivers, way};
-use crate::approval::earlier_call::same_node;
-use crate::back::Spot;
+use super::{Entry, calls, choices, rests, waivers};
+use crate::approval::earlier_call::{self, same_node};
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::event::DebtKind;
-use crate::instance::Visit;
-use crate::key::Key;
-use crate::model;
+use crate::event::{Automatic, DebtKind};
+use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES, Visit, kept};
 
-/// The debt for the oldest such approval before the newest visit of a call. Once work has paid, later values are
-/// for another round.
-pub(super) fn lost_guard(ctx: &Ctx<'_>, newest: Spot) -> Option<Entry> {
-    let (state, last) = (ctx.state(), newest.visit(ctx.state()));
-    let mut later = vec![*last.called.last().filter(|_| last.number > 1)?];
-    if ctx.model.around(last.element).any(|it| ctx.element(it).extras().repeat.is_some()) {
-        return None;
+/// The debts for such guards. The newest approval of each counts.
+pub(super) fn lost_guards(ctx: &Ctx<'_>) -> Vec<Entry> {
+    let state = ctx.state();
+    let earlier = earlier_call::passed(ctx);
+    if earlier.is_empty()
+        || !(calls::has_guards(ctx) || is_chosen(ctx))
+        || waivers::covers(ctx, DebtKind::Value, OF_EARLIER_CALL)
+    {
+        return Vec::new();
     }
-    let way = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
-    let mut before = Vec::from_iter(way.filter(|it| it.visit(state).gave < last.gave));
-    before.sort_by_key(|it| it.visit(state).gave);
-    let mut found = None;
-    for spot in before.into_iter().rev() {
-        let visit = spot.visit(state);
-        if has_paid(ctx, visit) {
-            break;
-        }
-        let broken_off = state.account().broken_off(visit).map(|it| it.child);
-        let child = visit.called.last().copied().or(broken_off);
-        let Some(child) = child.filter(|_| visit.element == last.element) else { continue };
-        let names = inside(ctx, child, |there| unasked(ctx, spot, there, &later));
-        let names = Vec::from_iter(names.unwrap_or_default());
-        if !names.is_empty() && !waivers::covers(ctx, DebtKind::Value, visit.gave) {
-            found = Some(Entry { names, ..Entry::new(DebtKind::Value, state, spot, visit.gave) });
-        }
-        later.push(child);
-    }
-    found
-}
-
-/// True for work that is marked as a payment, and for a call that has done some.
-fn has_paid(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let has_any =
-        |there: &Ctx<'_>| there.state().visits_that_stand().iter().any(|it| has_paid(there, it.1));
-    pays(ctx.element(visit.element))
-        || visit.called.iter().any(|it| inside(ctx, *it, has_any) == Some(true))
-}
-
-/// The variables that have changed since the instance of a visit approved them, and about which none of the
-/// `later` instances has asked that guard. The first of these is the newest.
-fn unasked(ctx: &Ctx<'_>, spot: Spot, there: &Ctx<'_>, later: &[Key]) -> BTreeSet<String> {
-    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let handed = |name: &str| calls::handed(ctx.model, visit.element, name);
-    let mut changed = rests::changed(state, spot.branch, visit.left.max(visit.gave), 0);
-    // A script may take the next item of a list.
-    let is_result = |name: &str| {
-        ctx.model.definition().elements.iter().flat_map(model::results).any(|it| it == name)
-    };
-    changed
-        .retain(|it| it.was_set() && (state.writer_of(&it.name).is_some() || !is_result(&it.name)));
-    let is_firm = |it: &&rests::Changed| it.is_by_initiator || state.writer_of(&it.name).is_none();
-    let mut found = BTreeSet::new();
-    for node in approved_nodes(there) {
-        let guards = |it: &&rests::Changed| {
-            let mut made = ctx.model.made_of(&it.name).into_iter().flat_map(|it| handed(&it));
-            made.any(|it| rests::guards(there, node, &it))
-        };
-        let guarded = Vec::from_iter(changed.iter().filter(guards));
-        let reasons = guarded.iter().copied().chain(changed.iter().filter(is_firm));
-        let reasons = BTreeSet::from_iter(reasons.flat_map(|it| ctx.model.made_of(&it.name)));
-        let has_asked = |then: &Ctx<'_>| {
-            let node = same_node(there, node, then);
-            then.state()
-                .visits_that_stand()
-                .iter()
-                .any(|it| Some(it.1.element) == node && !it.1.decided.is_empty())
-        };
-        let is_turned = |now: &Ctx<'_>| {
-            let Some(node) = same_node(there, node, now) else {
-                return is_chosen_by(ctx, visit.element, &reasons);
-            };
-            let names = reasons.iter().flat_map(|it| handed(it));
-            let old = names.flat_map(|it| now.model.made_of(&it)).map(|name| {
-                let value = there.state().variables().get(name.as_str()).cloned();
-                (name.into(), value.unwrap_or(Value::Null))
+    let (mut seen, mut waived, mut found) = (BTreeSet::new(), Variables::new(), Vec::new());
+    let mut read = |there: &Ctx<'_>| {
+        for (node, at) in approvals(there) {
+            if !seen
+                .insert((there.state().definition().key.clone(), there.element(node).id.clone()))
+            {
+                continue;
+            }
+            let mut names = changed(ctx, there, (node, at));
+            names.retain(|it| {
+                waived
+                    .get(it)
+                    .is_none_or(|own| state.variable(Instance::ROOT_BRANCH, it) != Some(own))
             });
-            dropped::is_turned_by(now, node, &Variables::from_iter(old))
-        };
-        if !guarded.is_empty()
-            && later.iter().all(|it| inside(ctx, *it, has_asked) == Some(false))
-            && inside(ctx, later[0], is_turned) == Some(false)
-        {
-            found.extend(guarded.iter().map(|it| it.name.to_string()));
+            let Some(element) = owed_at(ctx, there, (node, at), &mut names) else { continue };
+            let votes = there.state().decisions().iter();
+            let votes = votes.filter(|it| it.element == node && it.undone.is_none());
+            found.push(Entry {
+                people: Vec::from_iter(BTreeSet::from_iter(votes.map(|it| it.operator.clone()))),
+                names: names.iter().map(ToString::to_string).collect(),
+                retry: Some(Retry::Impossible),
+                ..Entry::without_visit(DebtKind::Value, state, element, OF_EARLIER_CALL)
+            });
         }
+        if waived.is_empty() && waivers::covers(there, DebtKind::Value, OF_EARLIER_CALL) {
+            waived = there.state().variables();
+        }
+    };
+    for key in earlier {
+        inside(ctx, key, &mut read);
     }
     found
 }
 
-/// The nodes that people have approved, however the instance has ended.
-fn approved_nodes(ctx: &Ctx<'_>) -> Vec<ElementIndex> {
-    let visits = way::current(ctx.model.definition(), ctx.state(), None).into_iter();
-    let approved = visits.map(|it| it.visit(ctx.state())).filter(|it| {
-        !it.decided.is_empty()
-            && it.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()))
-    });
-    approved.map(|it| it.element).collect()
+/// True if an expression has chosen the process of an instance.
+fn is_chosen(ctx: &Ctx<'_>) -> bool {
+    let read = |caller: &Ctx<'_>| {
+        let call = caller.state().activity(ctx.state().parent()?.call)?;
+        let ElementKind::CallActivity(call) = &caller.element(call.element).kind else {
+            return None;
+        };
+        Some(matches!(call.called, Text::Expression(_)))
+    };
+    ctx.state().parent().and_then(|it| inside(ctx, it.instance, read)?) == Some(true)
 }
 
-/// True if one of these variables chooses the process of a call.
-fn is_chosen_by(ctx: &Ctx<'_>, call: ElementIndex, names: &BTreeSet<String>) -> bool {
-    let ElementKind::CallActivity(call) = &ctx.element(call).kind else { return false };
-    let Text::Expression(which) = &call.called else { return false };
-    ctx.model.read_by(which).any(|it| names.contains(&**it))
+/// The tasks that have approved or were waived, and the calls that were made, each with its revision. The newest
+/// comes first. It does not matter how the instance has ended.
+fn approvals(ctx: &Ctx<'_>) -> Vec<(ElementIndex, u64)> {
+    let state = ctx.state();
+    let counts = |visit: &&Visit| match &visit.done {
+        Some(done) => {
+            is_approval(done.decision.as_deref())
+                && !matches!(done.automatic, Some(Automatic::Skipped | Automatic::Nobody))
+        }
+        None => !visit.called.is_empty() || state.account().broken_off(visit).is_some(),
+    };
+    let visits = state.visits_that_stand().into_iter().map(|it| it.1).filter(counts);
+    let visits = visits.map(|it| (it.element, it.left.max(it.gave)));
+    let mut all = Vec::from_iter(visits.chain(state.account().passed_over()));
+    all.retain(|it| ctx.model.is_main(it.0));
+    all.sort_by_key(|it| std::cmp::Reverse(it.1));
+    all
+}
+
+/// The variables that an approval in an earlier instance guards, and that have other values here.
+fn changed(ctx: &Ctx<'_>, there: &Ctx<'_>, (node, at): (ElementIndex, u64)) -> Vec<Arc<str>> {
+    let [then, now] = [there, ctx].map(|it| it.state().variables());
+    let since = rests::changed(there.state(), Instance::ROOT_BRANCH, at, 0);
+    let differs = |name: &&Arc<str>| {
+        let approved = match since.iter().find(|it| it.name == **name) {
+            Some(change) => change.old().cloned(),
+            None => then.get(*name).map(kept),
+        };
+        let is_expected =
+            there.model.guarded().contains(&***name) || rests::is_field_of_start(there.model, name);
+        (approved.is_some() || is_expected) && approved.unwrap_or(Value::Null) != kept(&now[*name])
+    };
+    let mut names = Vec::from_iter(now.keys().filter(differs).cloned());
+    names.retain(|it| {
+        &**it != DECISION
+            && !OUTCOME_VARIABLES.contains(&&**it)
+            && waivers::is_at_stake(there, node, it)
+    });
+    names
+}
+
+/// Where an approval is owed for some of these variables. If this process lacks its node, that is the start.
+fn owed_at(
+    ctx: &Ctx<'_>,
+    there: &Ctx<'_>,
+    (node, at): (ElementIndex, u64),
+    names: &mut Vec<Arc<str>>,
+) -> Option<ElementIndex> {
+    let renewal = Renewal { then: there, now: ctx };
+    if let Some(own) = same_node(there, node, ctx) {
+        let is_owed = !names.is_empty()
+            && dropped::is_left_out(ctx, own)
+            && !ctx.state().account().is_passed_over_since(own, 0)
+            && !renewal.leaves_out(node, at);
+        return is_owed.then_some(own);
+    }
+    let is_new_version = there.state().definition().key == ctx.state().definition().key;
+    names.retain(|name| {
+        let guards = choices::all(ctx).filter(|it| waivers::is_at_stake(ctx, *it, name));
+        let guards = Vec::from_iter(guards.filter(|it| ctx.model.is_main(*it)));
+        guards.iter().all(|it| dropped::is_left_out(ctx, *it))
+            && !(is_new_version && guards.is_empty())
+    });
+    let start = ctx.state().branch(Instance::ROOT_BRANCH).path.first()?;
+    (!names.is_empty() && !renewal.calls_another_process()).then_some(start.element)
 }

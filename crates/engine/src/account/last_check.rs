@@ -25,6 +25,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let mut found = recount::unearned(ctx, to);
     found.extend(waivers::outdated(ctx, to));
     found.extend(dropped::owed(ctx));
+    found.extend(earlier_rounds::lost_guards(ctx));
     if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
         return found;
     }
@@ -37,7 +38,6 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         found.extend(combined::disputed(ctx, spot));
         found.extend(called::kept_there(ctx, spot).or_else(|| calls::withheld(ctx, spot)));
         found.extend(locals::approved_inside(ctx, spot));
-        found.extend(earlier_rounds::lost_guard(ctx, spot));
     }
     found.extend(waivers::dropped_detour(ctx));
     found.extend(failed_checks(ctx));
@@ -100,7 +100,9 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
             can_approve(definition, here, None) && (is_payment || !may_be_read(it.id))
         }
         DebtKind::Value if refusals::is_free_of(ctx, branch, here, it.element) => false,
-        DebtKind::Value if it.id == calls::OF_CALLERS => can_approve(definition, here, None),
+        DebtKind::Value if [calls::OF_CALLERS, dropped::OF_EARLIER_CALL].contains(&it.id) => {
+            can_approve(definition, here, None)
+        }
         _ => can_approve(definition, here, Some(it.element)),
     });
     found

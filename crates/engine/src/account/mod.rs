@@ -38,7 +38,7 @@ pub(crate) mod last_check;
 pub(crate) mod waivers;
 pub(crate) mod rules;
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, ElementKind};
 use serde::{Deserialize, Serialize};
 
 use crate::back::Spot;
@@ -135,6 +135,13 @@ impl Entry {
                 )
             }
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
+            DebtKind::Value if self.id == dropped::OF_EARLIER_CALL => {
+                let is_start = matches!(ctx.element(self.element).kind, ElementKind::StartEvent(_));
+                let guard = if is_start { "its guard" } else { node };
+                format!(
+                    "{names} has changed since the approval{of} in an earlier call, and this call has left out {guard} for another reason"
+                )
+            }
             DebtKind::Value
                 if self.retry.is_some() && calls::withheld(ctx, self.spot).is_some() =>
             {

@@ -334,6 +334,7 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
     let concerns = |it: &Changed| {
         called::had_approved(ctx, visit, &it.name)
             || (is_whole && calls::rests_on(ctx, node, &it.name, it.is_by_submit))
+            || (is_whole && called::was_approved_in_another_process(ctx, node, &it.name))
     };
     // What was not there before counts if it is expected, and has not set it itself.
     let is_later = |it: &Changed| {

@@ -10,7 +10,7 @@ use bpmn::ElementIndex;
 pub(crate) use self::steps::has_used_results;
 use self::values::is_behind;
 pub(crate) use self::values::{
-    check_writes, covers, is_outdated, outdated, outdated_at, resting_on,
+    check_writes, covers, is_at_stake, is_outdated, outdated, outdated_at, resting_on,
 };
 use super::way::is_decision;
 use super::{

@@ -291,6 +291,12 @@ fn error_catchers(definition: &Definition, at: ElementIndex) -> Vec<ElementIndex
     found.map(|(index, _)| index).collect()
 }
 
+/// True if a node is still to come for tokens that take these flows.
+pub(super) fn leads_to(definition: &Definition, flows: &[FlowIndex], node: ElementIndex) -> bool {
+    let targets = flows.iter().map(|it| Point::In(definition.flow(*it).target));
+    still_to_come(definition, &Vec::from_iter(targets)).contains(&node)
+}
+
 /// The elements that are still to come for tokens at these places, or where they are. A line back
 /// counts only if no way to an approval avoids its target.
 pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet<ElementIndex> {

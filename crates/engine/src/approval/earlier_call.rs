@@ -1,5 +1,7 @@
 //! A call that is made again starts another instance. That owes what people had asked for in the earlier ones.
 
+use std::collections::BTreeSet;
+
 use bpmn::ElementIndex;
 
 use crate::account::called;
@@ -108,6 +110,33 @@ pub(crate) fn same_node(from: &Ctx<'_>, node: ElementIndex, to: &Ctx<'_>) -> Opt
 pub(crate) fn in_round<T>(ctx: &Ctx<'_>, mut read: impl FnMut(&Ctx<'_>) -> T) -> Vec<T> {
     let earlier = Earlier::of(ctx).filter(|it| it.is_same_round).unwrap_or_default();
     earlier.instances.iter().filter_map(|it| called::inside(ctx, *it, &mut read)).collect()
+}
+
+/// The instances of the earlier visits of this call that stand, newest first. Those of earlier callers are among them.
+pub(crate) fn passed(ctx: &Ctx<'_>) -> Vec<Key> {
+    let read = |caller: &Ctx<'_>| {
+        let call = caller.state().activity(ctx.state().parent()?.call)?;
+        let runs = runs_around(caller, call.branch);
+        let mut found = standing(caller, call.element, &runs, call.visit - 1);
+        let of = |there: &Ctx<'_>| {
+            let node = same_node(caller, call.element, there)?;
+            Some(standing(there, node, &runs, there.state().visits(node)))
+        };
+        let earlier = passed(caller).into_iter();
+        found.extend(earlier.filter_map(|it| called::inside(caller, it, of)?).flatten());
+        Some(found)
+    };
+    let parent = ctx.state().parent();
+    parent.and_then(|it| called::inside(ctx, it.instance, read)?).unwrap_or_default()
+}
+
+/// The instances of those of [`calls_in`] that were not undone.
+fn standing(caller: &Ctx<'_>, call: ElementIndex, runs: &[usize], last: u32) -> Vec<Key> {
+    let mut calls = calls_in(caller, call, runs, last).peekable();
+    let visits = calls.peek().map(|_| caller.state().visits_that_stand()).unwrap_or_default();
+    let own = visits.iter().filter(|it| it.1.element == call);
+    let numbers = BTreeSet::from_iter(own.map(|it| it.1.number));
+    calls.filter(|it| numbers.contains(&it.0)).filter_map(|it| it.1).collect()
 }
 
 /// A called instance starts. It gets the temporary steps of the one before, except those whose approval stands

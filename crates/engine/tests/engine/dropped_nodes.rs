@@ -9,6 +9,7 @@ const BY_KIND: &str =
     "xor g -> a [= kind = \"it\"], m default\nuser a who=cfo +guarded=amount -> m";
 const PAY: &str = "job pay pays=true -> e\nend e outcome=ok";
 const LEFT_OUT: &str = "a was to be asked again, and only a change of kind has left it out";
+const LOST: &str = "amount has changed since the approval of cfo in an earlier call";
 const ADMIN: &str = "user=root groups=admin reason=so";
 
 fn started(caller: &str, called: &str) -> Family {
@@ -338,7 +339,7 @@ fn a_later_call_does_not_leave_out_the_guard_of_a_changed_value() {
         family.caller("complete-job mail");
         family.child("complete m user=max");
         family.caller("complete r user=rev decision=approve");
-        says(&stops(&family), if is_paid { "" } else { "amount has changed since k" });
+        says(&stops(&family), if is_paid { "" } else { LOST });
         assert_eq!(family.state() == "pay", is_paid, "{spares} {amount}");
     }
 }
@@ -362,7 +363,7 @@ fn a_guard_of_a_call_that_was_refused_is_not_left_out_either() {
         family.child("complete a user=cfo; complete m user=law decision=reject");
         family.caller(change);
         family.child("complete m user=law");
-        says(&stops(&family), "amount has changed since k");
+        says(&stops(&family), LOST);
     }
 }
 

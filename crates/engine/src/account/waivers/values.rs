@@ -83,7 +83,7 @@ fn in_force(ctx: &Ctx<'_>, to: Option<LocalId>, places: &[Point]) -> Vec<Waiver>
 }
 
 /// True if a node guards a variable, or anything that the file makes of it.
-pub(super) fn is_at_stake(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+pub(crate) fn is_at_stake(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     ctx.model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false))
 }
 
