@@ -6,7 +6,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{CallActivity, Element, ElementIndex, ElementKind, Mapping, Repeat, Text};
+use bpmn::{
+    CallActivity, Element, ElementIndex, ElementKind, EndEvent, Mapping, Repeat, Text, Throw,
+};
 use expr::Value;
 
 use super::refusals::Read;
@@ -71,7 +73,10 @@ pub(super) fn refusal(ctx: &Ctx<'_>, spot: Spot) -> Option<Read> {
     let (visit, unread) = (spot.visit(ctx.state()), Read::Not { is_computed: false });
     if let Some(call) = ctx.state().account().broken_off(visit) {
         let read = |there: &Ctx<'_>| {
-            if !(call.is_by_error && is_rejected(there)) && refuses(there) {
+            let throws =
+                |it: &EndEvent| it.throws.iter().any(|it| matches!(it, Throw::Error { .. }));
+            let stands = refuses_apart_from(there, |end| call.is_by_error && throws(end));
+            if !(call.is_by_error && is_rejected(there)) && stands {
                 return Some(unread);
             }
             let mut visits =
@@ -271,12 +276,17 @@ fn is_rejected(ctx: &Ctx<'_>) -> bool {
 
 /// True if an instance has a refusal that stands, or a task that can only be refused any more.
 pub(crate) fn refuses(ctx: &Ctx<'_>) -> bool {
+    refuses_apart_from(ctx, |_| false)
+}
+
+/// The same, if some of its rejected ends don't count.
+fn refuses_apart_from(ctx: &Ctx<'_>, is_answered: impl Fn(&EndEvent) -> bool) -> bool {
     let state = ctx.state();
     let tasks = state.activities().having(Measure::Tasks);
     let mut tasks = tasks.filter(|(_, it)| ctx.model.is_main(it.element));
     is_rejected(ctx)
         || refusals::unsettled(ctx).iter().any(|it| !it.may_be_mended)
-        || refused_ends::has_one(ctx)
+        || refused_ends::counting(ctx).any(|it| !is_answered(it))
         || tasks.any(|(id, _)| is_refusal(&approval::lost_refusals::word_of(ctx, *id)))
         || running(state).any(|it| inside(ctx, it, refuses) == Some(true))
 }

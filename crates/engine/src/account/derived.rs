@@ -506,9 +506,15 @@ pub(super) fn entered_at(state: &Instance, mut spot: Spot) -> u64 {
 /// The revision at which the work of a visit began. A move back sets variables before that.
 pub(super) fn began_at(state: &Instance, spot: Spot) -> u64 {
     let (visit, at) = (spot.visit(state), entered_at(state, spot));
-    if state.account().came_back_at(visit) != Some(at) {
-        return at;
+    if state.account().came_back_at(visit) == Some(at) {
+        opened_after(state, visit, at)
+    } else {
+        at
     }
+}
+
+/// The first sign of the work of a visit after a revision.
+pub(super) fn opened_after(state: &Instance, visit: &Visit, at: u64) -> u64 {
     let opened = state.account().opening(visit.element).map(|it| it.at).filter(|it| *it > at);
     let inside = state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1.gave);
     inside.chain(opened).fold(visit.gave, u64::min)

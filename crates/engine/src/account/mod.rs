@@ -139,7 +139,7 @@ impl Entry {
                 let is_start = matches!(ctx.element(self.element).kind, ElementKind::StartEvent(_));
                 let guard = if is_start { "its guard" } else { node };
                 format!(
-                    "{names} has changed since the approval{of} in an earlier call, and this call has left out {guard} for another reason"
+                    "{names} has changed since an earlier call, and only what that round has left behind spares {guard}"
                 )
             }
             DebtKind::Value

@@ -8,6 +8,7 @@
 mod history;
 mod steps;
 mod judge;
+mod first_round;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,10 +16,11 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 use expr::{Decimal, Value};
 
+use self::first_round::Forgotten;
+pub(super) use self::first_round::first_round;
 use self::history::History;
-use super::derived::began_at;
 use super::way::is_over;
-use super::{Entry, Point, called, calls, choices, rests, way};
+use super::{Entry, Point, called, calls, choices, derived, rests, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -121,6 +123,7 @@ enum Moment<'a> {
     Computes(Spot),
     Chooses(Spot),
     Writes(&'a Change),
+    Forgets,
 }
 
 struct Recount<'c, 'a> {
@@ -135,6 +138,9 @@ struct Recount<'c, 'a> {
     /// The visits whose choices count.
     judged: Vec<Spot>,
     found: Vec<Entry>,
+    /// What any choice that would differ has left out.
+    turned: BTreeSet<ElementIndex>,
+    forgotten: Option<Forgotten>,
 }
 
 /// The choices on the way to a branch, or anywhere, that only such a value has let the request pass.
@@ -165,7 +171,7 @@ pub(crate) fn values_for(ctx: &Ctx<'_>, debt: &Entry, to: Spot) -> Variables {
     let Some(Retry::Restore(names)) = &debt.retry else { return Variables::new() };
     let mut recount = Recount::new(ctx, from_callers(ctx));
     recount.run(Some(to));
-    let mut values = recount.count.over(&recount.history.values_at(began_at(ctx.state(), to)));
+    let mut values = recount.count.over(&recount.history.values_at(began_at(ctx, to)));
     values.retain(|name, _| names.contains(name));
     values
 }
@@ -187,9 +193,9 @@ impl<'c, 'a> Recount<'c, 'a> {
     fn new(ctx: &'c Ctx<'a>, count: Count) -> Self {
         let way = ctx.state().way().into_iter();
         let standing = way.map(|(branch, index)| Spot { branch, index }).collect();
-        let (makers, passed_by, judged, found) = Default::default();
+        let (makers, passed_by, judged, found, turned, forgotten) = Default::default();
         let history = History::of(ctx.state());
-        Self { ctx, history, standing, count, makers, passed_by, judged, found }
+        Self { ctx, history, standing, count, makers, passed_by, judged, found, turned, forgotten }
     }
 
     /// Walks the way to its end, or until the token comes to a visit.
@@ -198,16 +204,18 @@ impl<'c, 'a> Recount<'c, 'a> {
         let writes = state.account().changes_at(0).filter(|it| it.1.holder == history::PROCESS);
         for &spot in &self.standing {
             let visit = spot.visit(state);
-            moments.push((began_at(state, spot), 0, Moment::Enters(spot)));
+            moments.push((began_at(self.ctx, spot), 0, Moment::Enters(spot)));
             moments.push((visit.gave, 1, Moment::Computes(spot)));
             moments.push((visit.gave.max(visit.left), 2, Moment::Chooses(spot)));
         }
         moments.extend(writes.map(|(at, it)| (at, 3, Moment::Writes(it))));
+        moments.extend(self.forgotten.as_ref().map(|it| (it.at, 4, Moment::Forgets)));
         moments.sort_by_key(|it| (it.0, it.1));
         let (undone, mut last) = (self.undone_makers(), None);
         for (at, _, moment) in moments {
             match moment {
-                Moment::Enters(spot) if Some(spot) == until => return,
+                Moment::Enters(spot) if Some(spot) == until => return self.forget(),
+                Moment::Forgets => self.forget(),
                 Moment::Enters(spot) => {
                     self.count.map_inputs(self.ctx, spot.visit(state).element);
                     self.enter(spot);
@@ -343,6 +351,13 @@ impl<'c, 'a> Recount<'c, 'a> {
         let changed = rests::changed(self.ctx.state(), Instance::ROOT_BRANCH, revision, 0);
         changed.into_iter().map(|it| it.name)
     }
+}
+
+/// The revision at which the work of a visit began. Behind a line with `rework`, the visit before it is much older.
+fn began_at(ctx: &Ctx<'_>, spot: Spot) -> u64 {
+    let (visit, at) = (spot.visit(ctx.state()), derived::began_at(ctx.state(), spot));
+    let is_rework = visit.flow.is_some_and(|it| ctx.model.definition().flow(it).rework);
+    if is_rework { derived::opened_after(ctx.state(), visit, at) } else { at }
 }
 
 /// One variable of a change.

@@ -187,9 +187,9 @@ pub(crate) fn end_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
     let _ = work.into_iter().any(|(branch, element)| end_before(ctx, branch, element));
 }
 
-/// True if such an end counts for the outcome.
-pub(super) fn has_one(ctx: &Ctx<'_>) -> bool {
-    standing(ctx).iter().any(|it| it.is_main)
+/// Those that count for the outcome.
+pub(super) fn counting<'a>(ctx: &Ctx<'a>) -> impl Iterator<Item = &'a EndEvent> + use<'a> {
+    standing(ctx).into_iter().filter(|it| it.is_main).map(|it| it.end)
 }
 
 /// The last token has ended. Does the same instead of an approval.

@@ -291,15 +291,8 @@ fn error_catchers(definition: &Definition, at: ElementIndex) -> Vec<ElementIndex
     found.map(|(index, _)| index).collect()
 }
 
-/// True if a node is still to come for tokens that take these flows.
-pub(super) fn leads_to(definition: &Definition, flows: &[FlowIndex], node: ElementIndex) -> bool {
-    let targets = flows.iter().map(|it| Point::In(definition.flow(*it).target));
-    still_to_come(definition, &Vec::from_iter(targets)).contains(&node)
-}
-
-/// The elements that are still to come for tokens at these places, or where they are. A line back
-/// counts only if no way to an approval avoids its target.
-pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet<ElementIndex> {
+/// The place of each element in its scope, in the order of the flow. A line to an earlier place leads back.
+pub(super) fn rows(definition: &Definition) -> Vec<usize> {
     let mut row = vec![0; definition.elements.len()];
     for (start, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
         if matches!(it.kind, ElementKind::StartEvent(_)) && row[start.0 as usize] == 0 {
@@ -310,6 +303,19 @@ pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet
                 .for_each(|(it, found)| *it = found);
         }
     }
+    row
+}
+
+/// True if a node is still to come for tokens that take these flows.
+pub(super) fn leads_to(definition: &Definition, flows: &[FlowIndex], node: ElementIndex) -> bool {
+    let targets = flows.iter().map(|it| Point::In(definition.flow(*it).target));
+    still_to_come(definition, &Vec::from_iter(targets)).contains(&node)
+}
+
+/// The elements that are still to come for tokens at these places, or where they are. A line back
+/// counts only if no way to an approval avoids its target.
+pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet<ElementIndex> {
+    let row = rows(definition);
     let leads_back = |from: Point, to: Point| {
         let (a, b) = (from.element(), to.element());
         matches!((from, to), (Point::Out(_), Point::In(_)))

@@ -1,7 +1,5 @@
 //! A call that is made again starts another instance. That owes what people had asked for in the earlier ones.
 
-use std::collections::BTreeSet;
-
 use bpmn::ElementIndex;
 
 use crate::account::called;
@@ -112,31 +110,30 @@ pub(crate) fn in_round<T>(ctx: &Ctx<'_>, mut read: impl FnMut(&Ctx<'_>) -> T) ->
     earlier.instances.iter().filter_map(|it| called::inside(ctx, *it, &mut read)).collect()
 }
 
-/// The instances of the earlier visits of this call that stand, newest first. Those of earlier callers are among them.
-pub(crate) fn passed(ctx: &Ctx<'_>) -> Vec<Key> {
+/// The instances of all earlier visits of this call, newest first. Those of earlier callers are among them.
+pub(crate) fn all(ctx: &Ctx<'_>) -> Vec<Key> {
     let read = |caller: &Ctx<'_>| {
         let call = caller.state().activity(ctx.state().parent()?.call)?;
         let runs = runs_around(caller, call.branch);
-        let mut found = standing(caller, call.element, &runs, call.visit - 1);
-        let of = |there: &Ctx<'_>| {
+        let of = |there: &Ctx<'_>, last: Option<u32>| {
             let node = same_node(caller, call.element, there)?;
-            Some(standing(there, node, &runs, there.state().visits(node)))
+            let calls = calls_in(there, node, &runs, last.unwrap_or(there.state().visits(node)));
+            Some(Vec::from_iter(calls.filter_map(|it| it.1)))
         };
-        let earlier = passed(caller).into_iter();
-        found.extend(earlier.filter_map(|it| called::inside(caller, it, of)?).flatten());
-        Some(found)
+        let earlier = all(caller).into_iter();
+        let earlier = earlier.filter_map(|it| called::inside(caller, it, |there| of(there, None))?);
+        Some(of(caller, Some(call.visit - 1)).into_iter().chain(earlier).flatten().collect())
     };
     let parent = ctx.state().parent();
     parent.and_then(|it| called::inside(ctx, it.instance, read)?).unwrap_or_default()
 }
 
-/// The instances of those of [`calls_in`] that were not undone.
-fn standing(caller: &Ctx<'_>, call: ElementIndex, runs: &[usize], last: u32) -> Vec<Key> {
-    let mut calls = calls_in(caller, call, runs, last).peekable();
-    let visits = calls.peek().map(|_| caller.state().visits_that_stand()).unwrap_or_default();
-    let own = visits.iter().filter(|it| it.1.element == call);
-    let numbers = BTreeSet::from_iter(own.map(|it| it.1.number));
-    calls.filter(|it| numbers.contains(&it.0)).filter_map(|it| it.1).collect()
+/// The revisions at which the earlier visits of a call have read the variables, newest first.
+pub(crate) fn began_at(caller: &Ctx<'_>, call: &Activity) -> Vec<u64> {
+    let runs = runs_around(caller, call.branch);
+    let records = calls_in(caller, call.element, &runs, call.visit - 1)
+        .filter_map(|it| caller.state().effects().get((call.element, it.0)));
+    records.map(|it| it.read_at).collect()
 }
 
 /// A called instance starts. It gets the temporary steps of the one before, except those whose approval stands

@@ -14,6 +14,7 @@ use super::{Model, ModelProblem, results};
 use crate::account::words::is_yes;
 use crate::command::Variables;
 use crate::data::evaluate::is_told_by_instance;
+use crate::instance::OUTCOME_VARIABLES;
 use crate::limits::Limits;
 use crate::{APPROVE, REJECT, is_refusal};
 
@@ -42,7 +43,10 @@ pub(super) fn notices(model: &Model, limits: &Limits) -> Vec<ModelProblem> {
         }
         let lines = lines_behind(model, at);
         let is_bound_elsewhere = |name: &str| model.is_computed_from_result(name);
-        let is_free = |name: &str| !computed.contains(name) || is_bound_elsewhere(name);
+        let is_free = |name: &str| {
+            !OUTCOME_VARIABLES.contains(&name)
+                && (!computed.contains(name) || is_bound_elsewhere(name))
+        };
         let reads = |it: &Flow| {
             it.condition.iter().flat_map(|it| model.read_by(it)).cloned().collect::<Vec<_>>()
         };

@@ -216,8 +216,9 @@ fn make_up(
         }
     }
     let (count, node) = (lacks.len(), &desk.ctx.element(desk.element).id);
+    let verb = if count == 1 { "is" } else { "are" };
     let message = format!(
-        "{count} of the participants of {node} are nobody: {}; mend that and resolve this incident, \
+        "{count} of the participants of {node} {verb} nobody: {}; mend that and resolve this incident, \
          or say in onEmpty who takes their place",
         gaps::listed(named.gaps.iter().filter(|gap| gap.kind != GapKind::Settled))
     );

@@ -54,9 +54,10 @@ pub(super) fn fill(
             OnEmpty::Incident => break,
         }
     }
+    let other = if rules.on_empty.is_empty() { ", or give the node an onEmpty rule" } else { "" };
     let message = format!(
         "nobody takes part in {node}: {why}; mend the directory or the variables and resolve this \
-         incident, or give the node an onEmpty rule"
+         incident{other}"
     );
     Err((IncidentCode::NoParticipant, message))
 }

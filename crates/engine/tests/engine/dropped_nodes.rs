@@ -9,7 +9,7 @@ const BY_KIND: &str =
     "xor g -> a [= kind = \"it\"], m default\nuser a who=cfo +guarded=amount -> m";
 const PAY: &str = "job pay pays=true -> e\nend e outcome=ok";
 const LEFT_OUT: &str = "a was to be asked again, and only a change of kind has left it out";
-const LOST: &str = "amount has changed since the approval of cfo in an earlier call";
+const LOST: &str = "amount has changed since an earlier call";
 const ADMIN: &str = "user=root groups=admin reason=so";
 
 fn started(caller: &str, called: &str) -> Family {

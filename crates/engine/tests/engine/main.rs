@@ -17,6 +17,7 @@ mod thrown_payments;
 mod begun_anew;
 mod tied_branches;
 mod dropped_nodes;
+mod later_calls;
 mod guarded_results;
 mod skipped_rounds;
 mod derived_values;

@@ -122,7 +122,8 @@ fn a_verdict_in_a_variable_gets_its_binding() {
         let found = notices("verdict-not-bound", &file(lines));
         assert!(matches!(&found[..], [only] if only.contains(binding)), "{lines}: {found:?}");
     }
-    for lines in ["no [${urgent}], yes default", "no [${days > 0}], yes default"] {
+    let of_call = "no [${calledOutcomeClass == 'rejected'}], yes default";
+    for lines in ["no [${urgent}], yes default", "no [${days > 0}], yes default", of_call] {
         assert_eq!(notices("verdict-not-bound", &file(lines)), [""; 0], "{lines}");
     }
 }

@@ -52,6 +52,7 @@ impl Recount<'_, '_> {
         }
         read.extend(ctx.model.collection_of(node).map(Arc::from));
         let Some(mut cause) = self.count.cause(&read) else { return };
+        self.turned.insert(node);
         // The file may send a second round to other people.
         let is_passed =
             visit.decided.is_empty() && visit.called.is_empty() && visit.region.is_none();
@@ -87,6 +88,7 @@ impl Recount<'_, '_> {
         }
         let way = self.follow(spot, &other, recounted.clone());
         let left_out = LeftOut::between(ctx, visit, &self.targets(&choice.flows), &way.ahead);
+        self.turned.extend(left_out.near());
         if left_out.near().iter().any(|it| self.is_concerned(visit, *it, &cause))
             || self.would_refuse(visit, &way.ahead, &cause)
         {
@@ -116,6 +118,7 @@ impl Recount<'_, '_> {
             if holds(&self.count.over(&then)) && !holds(&then) {
                 let left_out =
                     LeftOut::between(ctx, visit, &[Point::Out(visit.element)], &[Point::In(event)]);
+                self.turned.extend(left_out.near());
                 if left_out.near().iter().any(|it| self.is_concerned(visit, *it, &cause)) {
                     let debt = self.debt(spot, &read, &cause, || None);
                     self.found.extend(debt);
@@ -288,7 +291,7 @@ impl Recount<'_, '_> {
             return None;
         }
         let names = read.iter().filter(|it| self.count.other.contains_key(*it));
-        let from = back::way_back_to(state, spot).map_or(0, |it| began_at(state, it));
+        let from = back::way_back_to(state, spot).map_or(0, |it| began_at(self.ctx, it));
         let mut done = self.standing.iter().map(|it| it.visit(state)).filter(|it| it.left > from);
         let retry = match self.count.cause(read).and_then(|it| it.undone_at) {
             _ if done.any(|it| calls::sends(self.ctx, it.element)) => Retry::Impossible,

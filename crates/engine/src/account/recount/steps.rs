@@ -91,7 +91,7 @@ impl Recount<'_, '_> {
         let (ctx, state) = (self.ctx, self.ctx.state());
         let (visit, next) = (spot.visit(state), state.branch(spot.branch).path.get(spot.index + 1));
         let is_skipped = element::skip_of(ctx, spot.branch, visit.element).is_some_and(|skip| {
-            let then = self.history.values_at(began_at(state, spot));
+            let then = self.history.values_at(began_at(self.ctx, spot));
             evaluate::value_with(ctx, spot.branch, skip, &then).ok() == Some(Value::Bool(true))
         });
         is_over(state, spot)
@@ -166,7 +166,7 @@ impl Recount<'_, '_> {
         if self.count.other.is_empty() {
             return count;
         }
-        let then = self.history.values_at(began_at(ctx.state(), spot));
+        let then = self.history.values_at(began_at(ctx, spot));
         let [as_it_was, recounted] = [then.clone(), self.count.over(&then)]
             .map(|it| handed_in::given(ctx, (spot.branch, element), it));
         let start = History::of(child);

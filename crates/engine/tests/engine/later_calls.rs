@@ -1,0 +1,194 @@
+//! A call that is made again leaves out the guard of a changed value only as a first call would.
+
+use crate::one_account::Family;
+use crate::owed_people::says;
+use crate::support::model;
+
+const SPARED: &str = "amount has changed since an earlier call";
+const ADMIN: &str = "user=root groups=admin reason=so";
+const GUARD: &str = "user g who=cfo +guarded=amount";
+const FLAG: &str = "eval t do==true result=done";
+
+fn call(key: &str, mappings: &str) -> String {
+    format!(
+        "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"{key}\" \
+        propagateAllChildVariables=\"true\"/><zeebe:ioMapping>{mappings}</zeebe:ioMapping>\
+        </extensionElements></callActivity>"
+    )
+}
+
+/// Rev can send the request from behind `call` to Bob, from whom `back` leads on.
+fn reviewed(call: &str, back: &str) -> String {
+    format!(
+        "start s -> c\n{call}\nflow c -> r\nuser r who=rev -> x
+        xor x -> fix [= decision = \"reject\"], pay default\nuser fix who=bob,ines -> {back}
+        job pay pays=true -> e\nend e"
+    )
+}
+
+/// The guard decides if a condition holds, and then sets a flag.
+fn asks_if(condition: &str) -> String {
+    format!("start s -> y\nxor y -> g [= {condition}], e default\n{GUARD} -> t\n{FLAG} -> e\nend e")
+}
+
+/// The CFO has approved 5000, and Rev has sent the request back.
+fn sent_back(caller: &str, called: &str, inner: &str) -> Family {
+    let mut family = Family::of(caller, called);
+    family.members[0].may_stop = true;
+    family.members[0].library.inner = Some(model(inner));
+    family.caller("deploy inner=1; start by=ines $amount=5000 $kind=it $sent=false");
+    family.child("complete g user=cfo");
+    family.caller("complete r user=rev decision=reject");
+    family
+}
+
+fn stops(family: &Family) -> String {
+    let incidents = family.members.iter().flat_map(|it| it.instance.incidents().values());
+    incidents.map(|it| it.message.as_str()).collect()
+}
+
+/// Either the request is back at Rev, or it has stopped.
+#[track_caller]
+fn goes_on(family: &Family, is_right: bool) {
+    says(&stops(family), if is_right { "" } else { SPARED });
+    assert_eq!(family.state() == "r", is_right, "{}", stops(family));
+}
+
+const NOBODY: &str = "start s -> e\nend e";
+
+#[test]
+fn a_flag_spares_no_guard_however_the_flow_comes_back() {
+    let (plain, flagged) = (call("child", ""), asks_if("done != true"));
+    let nested = format!("start s -> c\n{}\nflow c -> e\nend e", call("inner", ""));
+    for (back, called) in [("c", &flagged), ("c rework", &flagged), ("c", &nested)] {
+        for amount in [5000, 90_000] {
+            let mut family = sent_back(&reviewed(&plain, back), called, &flagged);
+            family.caller(&format!("complete fix user=ines $amount={amount}"));
+            goes_on(&family, amount == 5000);
+        }
+    }
+}
+
+#[test]
+fn a_flag_is_followed_through_scripts_and_mappings() {
+    let need = "amount &gt; 1000 and done != true";
+    let computed = asks_if("need").replace("start s -> y", "start s -> n")
+        + "\neval n do==amount>1000~and~done!=true result=need -> y";
+    for (mapping, called) in [
+        (String::new(), computed),
+        (format!("<zeebe:input source=\"= {need}\" target=\"need\"/>"), asks_if("need")),
+    ] {
+        for amount in [500, 90_000] {
+            let mut family = sent_back(&reviewed(&call("child", &mapping), "c"), &called, NOBODY);
+            family.caller(&format!("complete fix user=bob $amount={amount}"));
+            goes_on(&family, amount == 500);
+        }
+    }
+    let copy = call("child", "<zeebe:output source=\"= amount\" target=\"approved\"/>");
+    let mut family = sent_back(&reviewed(&copy, "c"), &asks_if("approved = null"), NOBODY);
+    family.caller("complete fix user=bob $amount=90000");
+    goes_on(&family, false);
+}
+
+#[test]
+fn only_the_initiator_changes_the_request_on_the_line_back() {
+    let caller = reviewed(&call("child", ""), "mail\njob mail -> c");
+    for (person, change, answer, is_right) in [
+        ("ines", "$kind=office", "", true),
+        ("bob", "$kind=office", "", false),
+        ("ines", "", "$sent=true", false),
+    ] {
+        let mut family = sent_back(&caller, &asks_if("kind = \"it\" and not(sent)"), NOBODY);
+        family.caller(&format!("complete fix user={person} $amount=90000 {change}"));
+        family.caller(&format!("complete-job mail {answer}"));
+        goes_on(&family, is_right);
+    }
+}
+
+#[test]
+fn the_new_amount_may_spare_the_guard_in_any_way() {
+    let by_level = asks_if("level = 2").replace("start s -> y", "start s -> w")
+        + "\nxor w -> two [= amount > 1000], one default
+        eval two do==2 result=level -> y\neval one do==1 result=level -> y";
+    let skipped = format!("start s -> g\n{GUARD} +autoSkip==amount<1000 -> e\nend e");
+    let chosen = "= if amount &lt; 1000 then &quot;inner&quot; else &quot;child&quot;";
+    for (key, called) in [("child", by_level), ("child", skipped), (chosen, asks_if("true"))] {
+        let mut family = sent_back(&reviewed(&call(key, ""), "c"), &called, NOBODY);
+        family.caller("complete fix user=bob $amount=500");
+        goes_on(&family, true);
+    }
+}
+
+#[test]
+fn a_flag_does_not_choose_a_process_without_the_guard() {
+    let chosen = call("= if done = true then &quot;inner&quot; else &quot;child&quot;", "");
+    for at_once in [true, false] {
+        let mut family = sent_back(&reviewed(&chosen, "c"), &asks_if("true"), NOBODY);
+        if at_once {
+            family.caller("complete fix user=bob $amount=90000");
+        } else {
+            family.caller("complete fix user=bob; complete r user=rev $amount=90000");
+        }
+        goes_on(&family, false);
+    }
+}
+
+#[test]
+fn the_called_process_does_not_pay_before_the_stop_and_an_administrator_can_end_it() {
+    let called = asks_if("done != true").replace("end e", "job e pays=true -> z\nend z");
+    for asks in [true, false] {
+        let mut family = Family::of(&reviewed(&call("child", ""), "c"), &called);
+        family.members[0].may_stop = true;
+        family.caller("start by=ines $amount=5000");
+        family.child("complete g user=cfo; complete-job e");
+        family.caller("complete r user=rev decision=reject; complete fix user=bob $amount=90000");
+        says(&stops(&family), SPARED);
+        let incident = family.members[2].instance.incidents().keys().next().unwrap().0;
+        family.child(&match asks {
+            true => format!("reroute from=e to=g {ADMIN}; complete g user=cfo"),
+            false => format!("mend #{incident} skip {ADMIN}"),
+        });
+        family.child("complete-job e");
+        family.caller("complete r user=rev decision=reject; complete fix user=bob");
+        assert_eq!(stops(&family), "", "the amount has been approved or waived");
+    }
+}
+
+#[test]
+fn each_item_of_a_loop_is_a_request_of_its_own() {
+    let caller = format!(
+        "start s -> a\neval a do==amounts[i] result=amount -> k\neval k do==kinds[i] result=kind -> c
+        {}\nflow c -> n\neval n do==i+1 result=i -> x\nxor x -> a [= i < 3], r default
+        user r who=rev -> e\nend e",
+        call("child", "")
+    );
+    for (guarded, condition, is_right) in
+        [("amount", "kind = 1", true), ("*", "kind = 1", true), ("amount", "done != true", false)]
+    {
+        let called = asks_if(condition).replace("guarded=amount", &format!("guarded={guarded}"));
+        let mut family = Family::of(&caller, &called);
+        family.members[0].may_stop = true;
+        family.caller("start by=ines $i=1 $amounts=[100,900] $kinds=[1,2]");
+        family.child("complete g user=cfo");
+        goes_on(&family, is_right);
+    }
+}
+
+#[test]
+fn an_error_event_answers_an_end_that_is_rejected_too() {
+    let caller = format!(
+        "start s -> c\n{}\nflow c -> pay\nboundary b on=c error=NO -> fix\nuser fix who=ines -> c
+        job pay pays=true -> e\nend e",
+        call("child", "")
+    );
+    let called = format!(
+        "start s -> g\n{GUARD} -> y\nxor y -> no [= decision = \"reject\"], e default
+        end e outcome=ok\nend no outcome=no rejected error=NO"
+    );
+    let mut family = Family::of(&caller, &called);
+    family.caller("start by=ines $amount=5000");
+    family.child("complete g user=cfo decision=reject");
+    family.caller("complete fix user=ines $amount=500");
+    family.child("complete g user=cfo");
+    assert_eq!(family.state(), "pay");
+}
