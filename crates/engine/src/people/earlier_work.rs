@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind, Who};
 
 use crate::approval::is_approval;
+use crate::approval::vote::counting_part;
 use crate::back::{Spot, rules_of, visits_left};
 use crate::ctx::Ctx;
 use crate::event::{Automatic, Done, ItemUnit, VotePart};
@@ -157,22 +158,46 @@ pub(super) fn passed(state: &Instance, branch: LocalId) -> Vec<Passed<'_>> {
     found
 }
 
-/// The people who handled the nearest earlier task, or the newest visit of a node.
+/// The nearest earlier task that people have handled, or the newest visit of a node.
+fn handled(state: &Instance, branch: LocalId, node: Option<ElementIndex>) -> Option<Passed<'_>> {
+    passed(state, branch).into_iter().find(|it| match node {
+        Some(node) => it.element() == node,
+        None => !it.done.handlers.is_empty(),
+    })
+}
+
+/// Its people.
 pub(super) fn handlers(
     state: &Instance,
     branch: LocalId,
     node: Option<ElementIndex>,
 ) -> Vec<String> {
-    let is_it = |it: &Passed<'_>| match node {
-        Some(node) => it.element() == node,
-        None => !it.done.handlers.is_empty(),
-    };
-    let found = passed(state, branch).into_iter().find(is_it);
     let mut handlers = Vec::new();
-    for handler in found.iter().flat_map(|it| &it.done.handlers) {
+    for handler in handled(state, branch, node).iter().flat_map(|it| &it.done.handlers) {
         if !handlers.contains(handler) {
             handlers.push(handler.clone());
         }
     }
     handlers
+}
+
+/// Keeps those of them whose named place had the say, if one of these has decided. An assistant or an added approver
+/// could not pass that task alone, and so can't pass a later one in their place.
+pub(super) fn keep_deciders(
+    ctx: &Ctx<'_>,
+    (branch, node): (LocalId, Option<ElementIndex>),
+    handlers: &mut Vec<String>,
+) {
+    let Some(passed) = handled(ctx.state(), branch, node) else { return };
+    let Some(vote) = passed.done.vote.as_deref().filter(|_| !passed.done.is_of_step()) else {
+        return;
+    };
+    let counts = counting_part(rules_of(ctx, passed.element()), vote);
+    let ids = vote.units.iter().filter(|it| it.part == counts).flat_map(|it| &it.items);
+    let named = ids.filter_map(|id| vote.items.get(id)).filter(|it| it.added.is_none());
+    let deciders = Vec::from_iter(named.filter_map(|it| match &it.state {
+        ItemState::Decided { by, .. } => Some(by),
+        _ => None,
+    }));
+    handlers.retain(|it| deciders.is_empty() || deciders.contains(&it));
 }

@@ -6,6 +6,7 @@
 //! After that, [`seat`] decides who gets each work item.
 
 mod nobody_left;
+mod last_round;
 mod initiator_rule;
 mod earlier_work;
 mod repeated;
@@ -22,6 +23,7 @@ pub(crate) mod reasons;
 pub(crate) mod today;
 
 pub(crate) use earlier_work::is_submission;
+pub(crate) use last_round::{mean_more_than, mean_others_than};
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -37,8 +39,6 @@ use crate::event::{Automatic, IncidentCode, TaskData, VotePart};
 use crate::instance::Task;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
-
-use named_people::Named;
 
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
 pub(crate) use named_people::{Heir, leaders_above, next_leader, people_of};
@@ -196,35 +196,6 @@ pub(crate) fn participants(
     Ok(Found { has_spared_initiator, ..found })
 }
 
-/// True if the rules of a node find somebody now, but not one who has a named place in a task: a substitute,
-/// somebody who got the work from another, or one who is in another place of the directory now.
-pub(crate) fn mean_others_than(
-    ctx: &Ctx<'_>,
-    place: (LocalId, ElementIndex),
-    rules: &Approval,
-    task: &Task,
-) -> bool {
-    let Some((units, has_gap)) = meant(ctx, place, rules) else { return false };
-    let meant = units.concat();
-    let named = task.items.values().filter(|it| it.added.is_none());
-    !meant.is_empty()
-        && !has_gap
-        && named.filter_map(|it| it.data.assignee.as_ref()).any(|it| !meant.contains(it))
-}
-
-/// True if they find somebody who has no named place in a task, and shares none.
-pub(crate) fn mean_more_than(
-    ctx: &Ctx<'_>,
-    place: (LocalId, ElementIndex),
-    rules: &Approval,
-    task: &Task,
-) -> bool {
-    let named = task.items.values().filter(|it| it.added.is_none());
-    let held = Vec::from_iter(named.filter_map(|it| it.data.assignee.as_ref()));
-    let mut units = meant(ctx, place, rules).into_iter().flat_map(|it| it.0);
-    units.any(|unit| !unit.is_empty() && !unit.iter().any(|it| held.contains(&it)))
-}
-
 /// True if a task has as many named places of a part as these rules would give it now. Those that an administrator
 /// has removed count. That of an initiator who is skipped does not, because nobody decides there.
 pub(crate) fn has_all_places(
@@ -240,27 +211,6 @@ pub(crate) fn has_all_places(
         let meant = found.units.iter().filter(|it| part == it.part.into() && counts(it.person()));
         meant.count() <= held + ctx.state().places_removed_at(site, part)
     })
-}
-
-/// The people of each unit that the rules of a node find now, and whether somebody is missing who can't be passed
-/// over. None if they are not known.
-fn meant(
-    ctx: &Ctx<'_>,
-    (branch, element): (LocalId, ElementIndex),
-    rules: &Approval,
-) -> Option<(Vec<Vec<String>>, bool)> {
-    let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
-    let Named { units, gaps, .. } = named_people::units(&desk, rules).ok()?;
-    let mut meant = Vec::new();
-    for unit in &units {
-        let members: Vec<String> = reasons::members(&desk.directory, &unit.groups).collect();
-        // Groups may also come with the caller's token.
-        if unit.is_everybody() || (members.is_empty() && !unit.groups.is_empty()) {
-            return None;
-        }
-        meant.push(unit.users.iter().cloned().chain(members).collect());
-    }
-    Some((meant, gaps.iter().any(gaps::Gap::forbids_pass)))
 }
 
 /// Keeps one unit of each person, because nobody votes twice in one task: the first of those in which

@@ -105,7 +105,15 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
         return candidates(desk, &super::listener::with_named(desk.ctx, desk.branch, task));
     }
     let all = rules.participants.iter().map(|it| Ok((it, meant(desk, &it.who, it.as_one)?)));
-    let all = all.collect::<Result<Vec<_>, CantFind>>()?;
+    let mut all = all.collect::<Result<Vec<_>, CantFind>>()?;
+    for (participant, found) in &mut all {
+        if let Who::Handler(node) = participant.who
+            && participant.part != ParticipantPart::Assist
+            && rules.mode != Mode::All
+        {
+            earlier_work::keep_deciders(desk.ctx, (desk.branch, node), &mut found.users);
+        }
+    }
     let initiator = desk.ctx.state().initiator().filter(|_| rules.on_self != OnSelf::Approve);
     let has_somebody = |it: &Names| it.has_other_than(&desk.directory, initiator);
     let has_lead = all.iter().any(|it| it.0.part == ParticipantPart::Lead && has_somebody(&it.1));

@@ -401,3 +401,46 @@ fn a_veto_moves_up_if_a_manager_and_the_substitute_have_left() {
     let rules = "who=ann,bob who.leader=1 +mode=vote +passAt=2 +veto=m1";
     says(&below_three(rules, &acts), "finished Rejected");
 }
+
+#[test]
+fn a_new_value_is_for_those_who_could_fill_their_own_places() {
+    let people = "person f groups=fin; person dep groups=fin; person l groups=law";
+    let both = "who.groups=fin/asOne who.groups=law/asOne";
+    let approve = "complete a user=f groups=fin; complete a user=l groups=law";
+    for (who, first, wanted) in [
+        (
+            "who=cfo who.groups=fin/asOne",
+            "person cfo away=dep:0:1000; start; complete a user=f groups=fin; complete a user=dep; wait 5000",
+            "cfo",
+        ),
+        (
+            both,
+            "start; complete a user=f groups=fin; claim a user=l groups=law; transfer a user=l to=dep; \
+             complete a user=dep",
+            "law",
+        ),
+        (both, &format!("start; {approve}; person l groups=sales"), "NO_PARTICIPANT"),
+        ("who=f who.groups=law", &format!("start; {approve}; person new groups=law"), " new"),
+    ] {
+        let process = format!(
+            "start s -> a\nuser a {who} +mode=all +guarded=amount -> c\nuser c who=carl -> e\nend e"
+        );
+        let first = first.replace("start", "start by=ines $amount=100");
+        let acts = format!("{people}; {first}; complete c user=carl $amount=900");
+        says(&after(&process, &acts), wanted);
+    }
+}
+
+#[test]
+fn who_only_helped_at_a_task_does_not_confirm_it_alone() {
+    for (who, acts, helper) in [
+        ("who=cfo!lead,sec!assist", "complete a user=sec", "sec"),
+        ("who=cfo", "add a user=cfo who=law at=before; complete a user=law", "law"),
+    ] {
+        let process =
+            format!("start s -> a\nuser a {who} -> c\nuser c who.handlerOf=a -> e\nend e");
+        let acts = format!("start by=ines; {acts}; complete a user=cfo");
+        says(&after(&process, &format!("{acts}; complete c user={helper}")), "NOT_AUTHORIZED");
+        says(&after(&process, &format!("{acts}; complete c user=cfo")), "Completed");
+    }
+}
