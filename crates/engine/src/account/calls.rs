@@ -202,9 +202,14 @@ pub(super) fn rests_on(ctx: &Ctx<'_>, call: ElementIndex, name: &str, is_by_subm
 
 /// True if another process would guard a variable that a call hands to it.
 pub(super) fn would_guard(ctx: &Ctx<'_>, call: ElementIndex, key: &str, name: &str) -> bool {
+    handed(ctx.model, call, name).iter().any(|it| process_guards(ctx, key, it))
+}
+
+/// True if the newest version of a process guards a variable of its own.
+pub(super) fn process_guards(ctx: &Ctx<'_>, key: &str, name: &str) -> bool {
     ctx.library.definition(key, &Pick::Latest).is_some_and(|version| {
         let called = DefinitionRef { key: key.into(), version };
-        is_guarded_below(ctx, (ctx.model, call), &called, (name, false), &mut BTreeSet::new())
+        is_any_guarded(ctx, &called, (vec![name.to_owned()], false), &mut BTreeSet::new())
     })
 }
 

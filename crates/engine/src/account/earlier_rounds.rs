@@ -1,7 +1,7 @@
 //! If a call is made again, the new instance answers for the values. It may leave out the guard of a changed value
 //! only as a first call would: what an earlier round has left behind is no reason.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Text};
@@ -9,86 +9,120 @@ use expr::Value;
 
 use super::called::inside;
 use super::dropped::{self, OF_EARLIER_CALL};
-use super::recount::{Retry, first_round};
+use super::recount::{Retry, first_round, is_of_file};
 use super::words::is_approval;
-use super::{Entry, calls, choices, rests, waivers};
+use super::{Entry, Point, calls, choices, rests, still_to_come, waivers};
 use crate::approval::earlier_call::{self, same_node};
 use crate::ctx::Ctx;
 use crate::event::{Automatic, DebtKind};
 use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES, Visit, kept};
+use crate::key::Key;
 
-/// The changed variables that each guard has not approved. None stands for the guards of another process.
-type Unapproved = BTreeMap<Option<ElementIndex>, Vec<Arc<str>>>;
-
-/// The debts for such guards. That for another process lies at the start.
+/// The debts for such guards. That for the guards of another process lies at the start.
 pub(super) fn lost_guards(ctx: &Ctx<'_>) -> Vec<Entry> {
-    let (state, mut found) = (ctx.state(), unapproved(ctx));
-    found.retain(|node, names| match node {
-        Some(node) => !names.is_empty() && !state.account().is_passed_over_since(*node, 0),
-        None => !names.is_empty(),
-    });
-    if found.is_empty() || waivers::covers(ctx, DebtKind::Value, OF_EARLIER_CALL) {
+    let (state, earlier) = (ctx.state(), earlier_call::all(ctx));
+    let is_chosen = !earlier.is_empty() && is_chosen(ctx);
+    if earlier.is_empty()
+        || !(is_chosen || calls::has_guards(ctx))
+        || waivers::covers(ctx, DebtKind::Value, OF_EARLIER_CALL)
+    {
         return Vec::new();
     }
-    // `guarded="*"` also covers the flags and counts that a caller hands in.
-    let is_value = |name: &&Arc<str>| {
-        !matches!(state.variable(Instance::ROOT_BRANCH, name), Some(Value::Bool(_)))
-            && !calls::is_any_caller(ctx, &|it| it.model.builds_on(name))
+    let mut found = unapproved(ctx, &earlier);
+    if found.is_empty() && !is_chosen {
+        return Vec::new();
+    }
+    let first = first_round(ctx, &of_request(ctx, &earlier));
+    found.retain(|node, _| ctx.model.around(*node).any(|it| first.elements.contains(&it)));
+    if let Some(start) = state.branch(Instance::ROOT_BRANCH).path.first() {
+        let names = first.process.map(|key| unapproved_in(ctx, &earlier, &key));
+        found.extend(names.filter(|it| !it.is_empty()).map(|it| (start.element, it)));
+    }
+    let debt = |(node, names)| Entry {
+        names,
+        retry: Some(Retry::Impossible),
+        ..Entry::without_visit(DebtKind::Value, state, node, OF_EARLIER_CALL)
     };
-    let values = found.values().flatten().filter(is_value).map(ToString::to_string);
-    let first = first_round(ctx, &values.chain(ctx.model.guarded().iter().cloned()).collect());
-    let start = state.branch(Instance::ROOT_BRANCH).path.first().map(|it| it.element);
-    let debts = found.into_iter().filter_map(|(node, names)| {
-        let element = match node {
-            Some(node) => {
-                ctx.model.around(node).any(|it| first.elements.contains(&it)).then_some(node)
-            }
-            None => start.filter(|_| first.has_other_process),
-        };
-        Some(Entry {
-            names: names.iter().map(ToString::to_string).collect(),
-            retry: Some(Retry::Impossible),
-            ..Entry::without_visit(DebtKind::Value, state, element?, OF_EARLIER_CALL)
-        })
-    });
-    debts.collect()
+    found.into_iter().map(debt).collect()
 }
 
-/// Each node that this instance has left out is compared with its newest approval or waiver, or else with the first
-/// instance.
-fn unapproved(ctx: &Ctx<'_>) -> Unapproved {
-    let (earlier, mut found) = (earlier_call::all(ctx), Unapproved::new());
-    if earlier.is_empty() || !(calls::has_guards(ctx) || is_chosen(ctx)) {
-        return found;
-    }
-    let decides = |it: &ElementIndex| {
+/// The nodes that this instance has left out, each with the guarded variables that differ from its newest approval.
+fn unapproved(ctx: &Ctx<'_>, earlier: &[Key]) -> BTreeMap<ElementIndex, Vec<String>> {
+    let left_out = choices::all(ctx).filter(|it| {
         matches!(ctx.element(*it).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+            && dropped::is_left_out(ctx, *it)
+            && !ctx.state().account().is_passed_over_since(*it, 0)
+    });
+    let found = left_out.map(|node| {
+        let is_own = |there: &Ctx<'_>, it| Some(it) == same_node(ctx, node, there);
+        let mut names = changed_since(ctx, earlier, is_own);
+        names.retain(|it| waivers::is_at_stake(ctx, node, it));
+        (node, names)
+    });
+    found.filter(|it| !it.1.is_empty()).collect()
+}
+
+/// The same for a process that was not called.
+fn unapproved_in(ctx: &Ctx<'_>, earlier: &[Key], key: &str) -> Vec<String> {
+    let mut names = changed_since(ctx, earlier, |there, _| &*there.state().definition().key == key);
+    names.retain(|it| calls::process_guards(ctx, key, it));
+    names
+}
+
+/// The variables that have changed since the newest approval that counts, or since a waiver of this debt. Without
+/// either, since the first instance.
+fn changed_since(
+    ctx: &Ctx<'_>,
+    earlier: &[Key],
+    counts: impl Fn(&Ctx<'_>, ElementIndex) -> bool,
+) -> Vec<String> {
+    let compare = |there: &Ctx<'_>| {
+        let approved = approvals(there).into_iter().find(|it| counts(there, it.0));
+        let is_whole = earlier.last() == Some(&there.state().key())
+            || waivers::covers(there, DebtKind::Value, OF_EARLIER_CALL);
+        let at = approved.map(|it| it.1).or(is_whole.then_some(u64::MAX))?;
+        Some(changed(ctx, there, at))
     };
-    let (left_out, asked): (Vec<_>, Vec<_>) =
-        choices::all(ctx).filter(decides).partition(|it| dropped::is_left_out(ctx, *it));
-    for key in &earlier {
-        inside(ctx, *key, |there| {
-            let is_waived = waivers::covers(there, DebtKind::Value, OF_EARLIER_CALL);
-            let is_same = there.state().definition().key == ctx.state().definition().key;
-            let approvals = approvals(there);
-            for &node in left_out.iter().filter(|_| is_same) {
-                let own = approvals.iter().find(|it| Some(it.0) == same_node(ctx, node, there));
-                let at_end = (is_waived || Some(key) == earlier.last()).then_some(u64::MAX);
-                if let Some(at) = own.map(|it| it.1).or(at_end) {
-                    let is_guarded = |name: &str| waivers::is_at_stake(ctx, node, name);
-                    found.entry(Some(node)).or_insert_with(|| changed(ctx, there, at, is_guarded));
-                }
-            }
-            if let Some(&(_, at)) = approvals.first().filter(|_| !is_same || is_waived) {
-                let is_lost = |name: &str| {
-                    approvals.iter().any(|it| waivers::is_at_stake(there, it.0, name))
-                        && !asked.iter().any(|it| waivers::is_at_stake(ctx, *it, name))
-                };
-                found.entry(None).or_insert_with(|| changed(ctx, there, at, is_lost));
-            }
-        });
+    earlier.iter().find_map(|it| inside(ctx, *it, compare)?).unwrap_or_default()
+}
+
+/// The variables that a first call would have too: those that are guarded here or in the instance before, and those
+/// that people enter on the way to the lines that read them. `guarded="*"` does not make a flag one of them.
+fn of_request(ctx: &Ctx<'_>, earlier: &[Key]) -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    let mut add = |there: &Ctx<'_>| {
+        found.extend(there.model.guarded().iter().cloned());
+        for (name, value) in there.state().variables() {
+            let is_of_file = |it: &Ctx<'_>| is_of_file(it, &name);
+            let is_value = choices::is_guarded(there, &name)
+                && !matches!(value, Value::Bool(_))
+                && !is_of_file(there)
+                && !calls::is_any_caller(ctx, &is_of_file);
+            found.extend((is_value || is_entered_first(there, &name)).then(|| name.to_string()));
+        }
+    };
+    add(ctx);
+    for key in BTreeSet::from_iter(earlier.first().into_iter().chain(earlier.last())) {
+        inside(ctx, *key, &mut add);
     }
+    found.retain(|it| !is_word(it));
     found
+}
+
+/// True if a person has set a variable at a task before all that choose by it.
+fn is_entered_first(ctx: &Ctx<'_>, name: &str) -> bool {
+    let vote = ctx.state().writer_of(name).map(|it| it.vote);
+    let decided = ctx.state().decisions().iter().find(|it| Some(it.revision) == vote);
+    decided.is_some_and(|vote| {
+        let ahead = still_to_come(ctx.model.definition(), &[Point::Out(vote.element)]);
+        let choosers =
+            ctx.model.made_of(name).into_iter().flat_map(|it| ctx.model.choosing_by(&it));
+        choosers.into_iter().all(|it| it != vote.element && ahead.contains(&it))
+    })
+}
+
+fn is_word(name: &str) -> bool {
+    name == DECISION || OUTCOME_VARIABLES.contains(&name)
 }
 
 /// True if an expression has chosen the process of an instance.
@@ -122,13 +156,8 @@ fn approvals(ctx: &Ctx<'_>) -> Vec<(ElementIndex, u64)> {
     all
 }
 
-/// Those of some variables that have other values here than in an earlier instance at a revision.
-fn changed(
-    ctx: &Ctx<'_>,
-    there: &Ctx<'_>,
-    at: u64,
-    counts: impl Fn(&str) -> bool,
-) -> Vec<Arc<str>> {
+/// The variables that have other values here than in an earlier instance at a revision.
+fn changed(ctx: &Ctx<'_>, there: &Ctx<'_>, at: u64) -> Vec<String> {
     let [then, now] = [there, ctx].map(|it| it.state().variables());
     let since = rests::changed(there.state(), Instance::ROOT_BRANCH, at, 0);
     let differs = |name: &Arc<str>, value: &Value| {
@@ -140,7 +169,6 @@ fn changed(
             there.model.guarded().contains(&**name) || rests::is_field_of_start(there.model, name);
         (approved.is_some() || is_expected) && approved.unwrap_or(Value::Null) != kept(value)
     };
-    let names = now.iter().filter(|it| differs(it.0, it.1)).map(|it| it.0.clone());
-    let is_word = |name: &str| name == DECISION || OUTCOME_VARIABLES.contains(&name);
-    names.filter(|it| !is_word(it) && counts(it)).collect()
+    let names = now.iter().filter(|it| !is_word(it.0) && differs(it.0, it.1));
+    names.map(|it| it.0.to_string()).collect()
 }

@@ -17,7 +17,7 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::{Decimal, Value};
 
 use self::first_round::Forgotten;
-pub(super) use self::first_round::first_round;
+pub(super) use self::first_round::{first_round, is_of_file};
 use self::history::History;
 use super::way::is_over;
 use super::{Entry, Point, called, calls, choices, derived, rests, way};

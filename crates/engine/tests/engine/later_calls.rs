@@ -192,3 +192,39 @@ fn an_error_event_answers_an_end_that_is_rejected_too() {
     family.child("complete g user=cfo");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_count_a_status_or_a_decision_that_comes_before_the_call_spares_no_guard() {
+    let mapped = "<zeebe:input source=\"= decisions.r != null\" target=\"again\"/>";
+    let counted = "eval z do==0 result=n -> i\neval i do==n+1 result=n -> c";
+    for (first, back, mapping, guarded, skip) in [
+        (counted, "i", "", "amount", "n>1"),
+        (counted, "i rework", "", "amount", "n>1"),
+        ("task z -> c", "c", mapped, "amount", "again"),
+        ("task z -> c", "i\neval i do==\"back\" result=kind -> c", "", "*", "kind=\"back\""),
+    ] {
+        let caller =
+            reviewed(&call("child", mapping), back).replacen("c\n", &format!("z\n{first}\n"), 1);
+        let called = format!(
+            "start s -> g\nuser g who=cfo +guarded={guarded} +autoSkip=={skip} -> e\nend e"
+        );
+        let mut family = sent_back(&caller, &called, NOBODY);
+        family.caller("complete fix user=ines $amount=90000");
+        says(&stops(&family), "since an earlier call");
+    }
+}
+
+#[test]
+fn an_answer_that_repeats_its_value_is_no_flag() {
+    for (step, answer) in [("job w", "complete-job w"), ("user w who=max", "complete w user=max")] {
+        let called = asks_if("eur > 1000").replace("start s -> y", "start s -> w")
+            + &format!("\n{step} -> n\neval n do==amount*rate result=eur -> y");
+        let mut family = Family::of(&reviewed(&call("child", ""), "c"), &called);
+        family.caller("start by=ines $amount=5000");
+        family.child(&format!("{answer} $rate=1; complete g user=cfo"));
+        family.caller("complete r user=rev decision=reject; complete fix user=ines $amount=400");
+        family.child(&format!("{answer} $rate=1"));
+        family.caller("complete r user=rev");
+        assert_eq!(family.state(), "pay", "{step}");
+    }
+}

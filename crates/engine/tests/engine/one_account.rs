@@ -88,7 +88,8 @@ impl Family {
                 let model = inner.unwrap_or_else(|| self.called.clone());
                 let mut driver = Driver { instance, may_stop, ..Driver::new(model) };
                 driver.library.inner = self.members[0].library.inner.clone();
-                driver.library.deploy(&["inner=1"]).unwrap();
+                driver.library.child = Some(self.called.clone());
+                driver.library.deploy(&["child=1", "inner=1"]).unwrap();
                 let start = StartInstance {
                     definition: DefinitionRef { key: definition, version },
                     parent: Some(Parent { instance: from, call, depth: 1 }),

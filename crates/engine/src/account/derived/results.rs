@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{CallActivity, ElementKind, Mapping, Repeat, ServiceTask};
+use bpmn::{CallActivity, ElementIndex, ElementKind, Mapping, Repeat, ServiceTask};
 use expr::Value;
 
 use super::stale::{Made, Values};
@@ -16,7 +16,7 @@ use crate::data::computed::{self, Anew};
 use crate::data::evaluate::{self, DECISIONS};
 use crate::data::node_form;
 use crate::element::{business_rule_task, io_mapping};
-use crate::instance::{DECISION, OUTCOME_VARIABLES, Visit};
+use crate::instance::{DECISION, Doer, OUTCOME_VARIABLES, Visit};
 use crate::model;
 
 impl Walk<'_, '_> {
@@ -225,7 +225,10 @@ impl Walk<'_, '_> {
         if has_later_visit(ctx, step.visit) {
             outcome.clear();
             made.retain(|(name, it)| {
-                !OUTCOME_VARIABLES.contains(&&**name) && it.as_ref().is_none_or(|it| it.is_by_file)
+                !OUTCOME_VARIABLES.contains(&&**name)
+                    && it
+                        .as_ref()
+                        .is_none_or(|it| it.is_by_file && still_matters(ctx, element, name))
             });
         }
         values.set(made.iter().chain(&outcome).cloned());
@@ -273,6 +276,24 @@ impl Walk<'_, '_> {
         }
         all
     }
+}
+
+/// True for a result of an earlier visit of a call that the family reads, unless the newest instance has computed it
+/// again, and not from its old value.
+fn still_matters(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
+    let record = ctx.state().effects().get((call, ctx.state().visits(call)));
+    let Some(Doer::Call(_, children)) = record.map(|it| &it.work) else { return true };
+    let has_made_it = |there: &Ctx<'_>| {
+        let mut visits = there.state().visits_that_stand().into_iter().map(|it| it.1);
+        !there.model.builds_on(name)
+            && visits.any(|it| {
+                it.left > 0 && model::results(there.element(it.element)).any(|it| it == name)
+            })
+    };
+    (calls::is_named_in(ctx, name)
+        || calls::is_named_below(ctx, call, name)
+        || calls::is_named_by_callers(ctx, name))
+        && children.last().is_none_or(|it| called::inside(ctx, *it, has_made_it) != Some(true))
 }
 
 /// True for a call or a job that a line has led back to. How else it could have ended does not matter any more, nor

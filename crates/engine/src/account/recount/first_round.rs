@@ -1,30 +1,31 @@
 //! Recounts a called instance as if its call were made for the first time, with the request as it is now.
 //!
-//! What was written between the first call and the line back is left over from earlier rounds, and each caller
+//! What the file has computed in earlier rounds, and what was written behind the call, is left over. Each caller
 //! forgets it. Steps on the way to the call then count as they would for a new request.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Text};
 use expr::Value;
 
 use super::history::PROCESS;
 use super::{Cause, Count, Recount, began_at};
-use crate::account::{called, calls, choices, handed_in, way};
+use crate::account::{called, calls, choices, handed_in, way, words};
 use crate::approval::earlier_call;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate;
-use crate::instance::{Activity, Change, DECISION, is_digest};
+use crate::data::evaluate::{self, DECISIONS};
+use crate::instance::{Activity, Change, DECISION, Visit, is_digest};
+use crate::model;
 
 /// How a first call would have differed.
 #[derive(Default)]
 pub(in crate::account) struct FirstRound {
     /// The elements that it may have come to, or would have entered otherwise.
     pub(in crate::account) elements: BTreeSet<ElementIndex>,
-    pub(in crate::account) has_other_process: bool,
+    /// The process that it would have started, if that is another.
+    pub(in crate::account) process: Option<String>,
 }
 
 /// The values that some variables get back at a revision.
@@ -35,22 +36,23 @@ pub(super) struct Forgotten {
 
 /// `guarded` are the variables that keep their new values, with all that they are made of.
 pub(in crate::account) fn first_round(ctx: &Ctx<'_>, guarded: &BTreeSet<String>) -> FirstRound {
-    let (count, has_other_process) = from_callers(ctx, guarded);
+    let (count, process) = from_callers(ctx, guarded);
     let mut recount = Recount::new(ctx, count);
     recount.run(None);
-    FirstRound { elements: recount.turned, has_other_process }
+    FirstRound { elements: recount.turned, process }
 }
 
-fn from_callers(ctx: &Ctx<'_>, guarded: &BTreeSet<String>) -> (Count, bool) {
+fn from_callers(ctx: &Ctx<'_>, guarded: &BTreeSet<String>) -> (Count, Option<String>) {
     let read = |caller: &Ctx<'_>| {
         let state = caller.state();
         let call = state.activity(ctx.state().parent()?.call)?;
         let index = state.branch(call.branch).path.len().checked_sub(1)?;
         let (spot, kept) = (Spot { branch: call.branch, index }, sources(caller, call, guarded));
         let mut recount = Recount::new(caller, from_callers(caller, &kept).0);
-        recount.forgotten = left_over(caller, call, &kept);
+        let rounds = Rounds { ctx: caller, call, rows: way::rows(caller.model.definition()) };
+        recount.forgotten = rounds.left_over(&kept);
         recount.run(Some(spot));
-        Some((recount.handed_in(spot, ctx.state()), recount.calls_another_process(spot)))
+        Some((recount.handed_in(spot, ctx.state()), recount.other_process(spot)))
     };
     let parent = ctx.state().parent();
     parent.and_then(|it| called::inside(ctx, it.instance, read)?).unwrap_or_default()
@@ -70,51 +72,111 @@ fn sources(caller: &Ctx<'_>, call: &Activity, guarded: &BTreeSet<String>) -> BTr
     found.map(|it| it.0.to_string()).chain(caller.model.guarded().iter().cloned()).collect()
 }
 
-/// None for the first visit of a call.
-fn left_over(ctx: &Ctx<'_>, call: &Activity, kept: &BTreeSet<String>) -> Option<Forgotten> {
-    let (state, began) = (ctx.state(), earlier_call::began_at(ctx, call));
-    let at = came_back_at(ctx, call, *began.first()?);
-    let mut values = BTreeMap::new();
-    let changes = state.account().changes_at(*began.last()?).take_while(|it| it.0 <= at);
-    for (_, change) in changes.filter(|it| it.1.holder == PROCESS) {
-        for (name, before) in &change.before {
-            if kept.contains(&**name) || is_of_request(ctx, change, name) {
-                values.remove(name);
-            } else {
-                values.entry(name.clone()).or_insert_with(|| before.clone().unwrap_or(Value::Null));
+/// The earlier rounds of a call that is open.
+struct Rounds<'c, 'a> {
+    ctx: &'c Ctx<'a>,
+    call: &'c Activity,
+    rows: Vec<usize>,
+}
+
+impl Rounds<'_, '_> {
+    /// None for the first visit of a call.
+    fn left_over(&self, kept: &BTreeSet<String>) -> Option<Forgotten> {
+        let (ctx, began) = (self.ctx, earlier_call::began_at(self.ctx, self.call));
+        let (at, first_call) = (self.came_back_at(*began.first()?), *began.last()?);
+        let results = ctx.model.definition().elements.iter().flat_map(model::results);
+        let (results, mut values) = (BTreeSet::from_iter(results), Variables::new());
+        let changes = ctx.state().account().changes_at(self.entered_at(at).min(first_call));
+        for (when, change) in
+            changes.take_while(|it| it.0 <= at).filter(|it| it.1.holder == PROCESS)
+        {
+            for (name, before) in &change.before {
+                if kept.contains(&**name) || self.is_of_request(change, name) {
+                    values.remove(name);
+                } else if when >= first_call || results.contains(&**name) {
+                    values.entry(name.clone()).or_insert(before.clone().unwrap_or(Value::Null));
+                }
             }
         }
+        values.retain(|_, value| !is_digest(value));
+        values.extend(self.words_before());
+        Some(Forgotten { at, values })
     }
-    values.retain(|name: &Arc<str>, value| &**name != DECISION && !is_digest(value));
-    Some(Forgotten { at, values })
-}
 
-/// True for what the initiator has changed, what a form calculates, and a person's change that a task guards.
-fn is_of_request(ctx: &Ctx<'_>, change: &Change, name: &str) -> bool {
-    let is_hers = change.writer.as_ref().is_some_and(|it| match &*it.person {
-        "" => called::was_submitted_in(ctx, it.vote, name),
-        person => it.is_submit || Some(person) == ctx.state().initiator(),
-    });
-    is_hers
-        || ctx.model.field(name).is_some_and(|it| it.calculate.is_some())
-        || (change.is_by_person() && choices::is_guarded(ctx, name))
-}
+    /// The decisions without those behind the call.
+    fn words_before(&self) -> Variables {
+        let (ctx, state) = (self.ctx, self.ctx.state());
+        let before = self.way().filter(|it| !self.is_behind(it.element));
+        let last = before.filter(|it| it.done.is_some()).max_by_key(|it| it.gave);
+        let word =
+            last.and_then(|it| state.decision_at(it)).map(|it| words::as_read(ctx.model, it));
+        let mut found = Variables::from([(DECISION.into(), word.map_or(Value::Null, Value::from))]);
+        if let Some(Value::Context(all)) = evaluate::read(ctx, self.call.branch, DECISIONS) {
+            let mut all = BTreeMap::clone(&all);
+            all.retain(|id, _| {
+                ctx.model.definition().find(id).is_none_or(|it| !self.is_behind(it))
+            });
+            found.insert(DECISIONS.into(), Value::Context(all.into()));
+        }
+        found
+    }
 
-/// When the flow last came from behind a call to before it. The visit before this one began at `previous`.
-fn came_back_at(ctx: &Ctx<'_>, call: &Activity, previous: u64) -> u64 {
-    let (state, rows) = (ctx.state(), way::rows(ctx.model.definition()));
-    let paths = || state.branches_around(call.branch).map(|it| &state.branch(it).path);
-    let is_behind = |element: ElementIndex| {
-        ctx.model.around(call.element).any(|it| {
-            ctx.element(it).parent == ctx.element(element).parent
-                && rows[it.0 as usize] <= rows[element.0 as usize]
-        })
-    };
-    let passed = paths().filter_map(|it| it.split_last()).flat_map(|it| it.1);
-    let by_line = passed.filter(|it| is_behind(it.element)).map(|it| it.gave.max(it.left)).max();
-    // Visits that were undone are on no path.
-    let first = paths().flatten().map(|it| it.gave).filter(|it| *it > previous).min();
-    by_line.unwrap_or(0).max(state.account().cut_at().min(first.unwrap_or(u64::MAX)))
+    /// True for what a form calculates, and what the initiator has changed. So is another person's change that a task
+    /// guards, or that was made before the call.
+    fn is_of_request(&self, change: &Change, name: &str) -> bool {
+        let (ctx, state) = (self.ctx, self.ctx.state());
+        let is_before = |vote: u64| {
+            state.decisions().iter().any(|it| it.revision == vote && !self.is_behind(it.element))
+        };
+        let counts = change.writer.as_ref().is_some_and(|it| match &*it.person {
+            "" => called::was_submitted_in(ctx, it.vote, name),
+            person => it.is_submit || Some(person) == state.initiator() || is_before(it.vote),
+        });
+        counts
+            || ctx.model.field(name).is_some_and(|it| it.calculate.is_some())
+            || (change.is_by_person() && choices::is_guarded(ctx, name))
+    }
+
+    /// True for the call itself too, and for the sub-processes around it.
+    fn is_behind(&self, element: ElementIndex) -> bool {
+        let ctx = self.ctx;
+        let mut pairs = ctx
+            .model
+            .around(element)
+            .flat_map(|own| ctx.model.around(self.call.element).map(move |call| (own, call)));
+        let beside = pairs.find(|it| ctx.element(it.0).parent == ctx.element(it.1).parent);
+        beside.is_some_and(|(own, call)| self.rows[call.0 as usize] <= self.rows[own.0 as usize])
+    }
+
+    fn paths(&self) -> impl Iterator<Item = &[Visit]> {
+        let state = self.ctx.state();
+        state.branches_around(self.call.branch).map(|it| &state.branch(it).path[..])
+    }
+
+    fn way(&self) -> impl Iterator<Item = &Visit> {
+        self.paths().flatten()
+    }
+
+    /// When the flow last came from behind the call to before it. The visit before this one began at `previous`.
+    fn came_back_at(&self, previous: u64) -> u64 {
+        let passed = self.paths().filter_map(<[Visit]>::split_last).flat_map(|it| it.1);
+        let behind = passed.filter(|it| self.is_behind(it.element));
+        let by_line = behind.map(|it| it.gave.max(it.left)).max().unwrap_or(0);
+        // Visits that were undone are on no path.
+        let first = self.way().map(|it| it.gave).filter(|it| *it > previous).min();
+        by_line.max(self.ctx.state().account().cut_at().min(first.unwrap_or(u64::MAX)))
+    }
+
+    /// When the flow first came to the node at which it has gone on after a revision.
+    fn entered_at(&self, back_at: u64) -> u64 {
+        let target = self.way().filter(|it| it.gave >= back_at).min_by_key(|it| it.gave);
+        let first = self.paths().find_map(|path| {
+            let index =
+                path.iter().position(|it| Some(it.element) == target.map(|it| it.element))?;
+            path[..index].last().map(|it| it.gave.max(it.left))
+        });
+        first.unwrap_or(u64::MAX)
+    }
 }
 
 impl Recount<'_, '_> {
@@ -124,15 +186,25 @@ impl Recount<'_, '_> {
         }
     }
 
-    fn calls_another_process(&self, spot: Spot) -> bool {
+    /// The process that a call would start, if that is another. A number that is no count keeps its new value, because
+    /// the process that was called before need not have guarded it.
+    fn other_process(&self, spot: Spot) -> Option<String> {
         let (ctx, element) = (self.ctx, spot.visit(self.ctx.state()).element);
-        let ElementKind::CallActivity(call) = &ctx.element(element).kind else { return false };
-        let Text::Expression(which) = &call.called else { return false };
-        let then = self.history.values_at(began_at(ctx, spot));
-        let [first, own] = [self.count.over(&then), then].map(|values| {
+        let ElementKind::CallActivity(call) = &ctx.element(element).kind else { return None };
+        let Text::Expression(which) = &call.called else { return None };
+        let (then, mut count) = (self.history.values_at(began_at(ctx, spot)), self.count.clone());
+        count.other.retain(|name, it| !matches!(it.0, Value::Number(_)) || is_of_file(ctx, name));
+        let [first, own] = [count.over(&then), then].map(|values| {
             let given = handed_in::given(ctx, (spot.branch, element), values);
             evaluate::value_with(ctx, spot.branch, which, &given).ok()
         });
-        first != own
+        first.filter(|it| Some(it) != own.as_ref()).map(|it| it.to_text())
     }
+}
+
+/// True for a result that is made of no other variable, such as a flag, a status or a count.
+pub(in crate::account) fn is_of_file(ctx: &Ctx<'_>, name: &str) -> bool {
+    let mut others = ctx.state().variables().into_keys().filter(|it| &**it != name);
+    ctx.model.definition().elements.iter().flat_map(model::results).any(|it| it == name)
+        && !others.any(|it| ctx.model.made_of(&it).contains(name))
 }

@@ -17,7 +17,7 @@ use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::element::{self, io_mapping};
-use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES};
+use crate::instance::{DECISION, Doer, Instance, OUTCOME_VARIABLES, Visit};
 use crate::is_refusal;
 use crate::model;
 
@@ -25,6 +25,7 @@ impl Recount<'_, '_> {
     pub(super) fn compute(&mut self, spot: Spot) {
         let (ctx, visit) = (self.ctx, spot.visit(self.ctx.state()));
         let source = ctx.element(visit.element);
+        self.drop_answered(visit);
         if let ElementKind::CallActivity(call) = &source.kind {
             return self.compute_call(spot, call);
         }
@@ -64,6 +65,18 @@ impl Recount<'_, '_> {
             self.makers.insert(name.clone(), spot);
             self.replace(spot, name, results.as_ref().zip(cause.clone()));
         }
+    }
+
+    /// An answer that repeats a value is no change in the account, but it replaces the variable all the same.
+    fn drop_answered(&mut self, visit: &Visit) {
+        let record = self.ctx.state().effects().get((visit.element, visit.number));
+        let record = record.filter(|it| matches!(it.work, Doer::Job(..)));
+        let is_result =
+            |name: &str| model::results(self.ctx.element(visit.element)).any(|it| it == name);
+        self.count.other.retain(|name, _| match &**name {
+            DECISION => visit.done.is_none(),
+            _ => is_result(name) || record.is_none_or(|it| !it.answered.contains(name)),
+        });
     }
 
     /// The mapping of a task makes a variable of itself and of decisions alone. If that does not explain its value, a
