@@ -46,6 +46,16 @@ pub(super) fn lost_guards(ctx: &Ctx<'_>) -> Vec<Entry> {
     found.into_iter().map(debt).collect()
 }
 
+/// Such a debt in words.
+pub(super) fn told(ctx: &Ctx<'_>, debt: &Entry) -> String {
+    let (node, names) = (ctx.element(debt.element), debt.names.join(", "));
+    let guard =
+        if matches!(node.kind, ElementKind::StartEvent(_)) { "its guard" } else { &node.id };
+    format!(
+        "{names} has changed since an earlier call, and only a value of that round has left out {guard}"
+    )
+}
+
 /// The nodes that this instance has left out, each with the guarded variables that differ from its newest approval.
 fn unapproved(ctx: &Ctx<'_>, earlier: &[Key]) -> BTreeMap<ElementIndex, Vec<String>> {
     let left_out = choices::all(ctx).filter(|it| {
@@ -87,15 +97,25 @@ fn changed_since(
 }
 
 /// The variables that a first call would have too: those that are guarded here or in the instance before, and those
-/// that people enter on the way to the lines that read them. `guarded="*"` does not make a flag one of them.
+/// that people enter on the way to the lines that read them. Under `guarded="*"`, a yes or no is a flag, and so is
+/// a text that the instance before has ended with.
 fn of_request(ctx: &Ctx<'_>, earlier: &[Key]) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
+    let before = earlier.first().and_then(|it| inside(ctx, *it, |it| it.state().variables()));
+    let is_news = |name: &str| {
+        let old = before.as_ref().and_then(|it| it.get(name));
+        match ctx.state().variable(Instance::ROOT_BRANCH, name) {
+            Some(Value::Bool(_)) => false,
+            Some(Value::Number(_)) => old.is_some(),
+            new => old.is_some() && old != new,
+        }
+    };
     let mut add = |there: &Ctx<'_>| {
         found.extend(there.model.guarded().iter().cloned());
-        for (name, value) in there.state().variables() {
+        for name in there.state().variables().into_keys() {
             let is_of_file = |it: &Ctx<'_>| is_of_file(it, &name);
-            let is_value = choices::is_guarded(there, &name)
-                && !matches!(value, Value::Bool(_))
+            let is_value = is_news(&name)
+                && choices::is_guarded(there, &name)
                 && !is_of_file(there)
                 && !calls::is_any_caller(ctx, &is_of_file);
             found.extend((is_value || is_entered_first(there, &name)).then(|| name.to_string()));

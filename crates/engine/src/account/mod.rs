@@ -38,7 +38,7 @@ pub(crate) mod last_check;
 pub(crate) mod waivers;
 pub(crate) mod rules;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
 use crate::back::Spot;
@@ -136,11 +136,7 @@ impl Entry {
             }
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
             DebtKind::Value if self.id == dropped::OF_EARLIER_CALL => {
-                let is_start = matches!(ctx.element(self.element).kind, ElementKind::StartEvent(_));
-                let guard = if is_start { "its guard" } else { node };
-                format!(
-                    "{names} has changed since an earlier call, and only what that round has left behind spares {guard}"
-                )
+                earlier_rounds::told(ctx, self)
             }
             DebtKind::Value
                 if self.retry.is_some() && calls::withheld(ctx, self.spot).is_some() =>

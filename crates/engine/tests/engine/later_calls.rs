@@ -228,3 +228,50 @@ fn an_answer_that_repeats_its_value_is_no_flag() {
         assert_eq!(family.state(), "pay", "{step}");
     }
 }
+
+#[test]
+fn a_later_stage_does_not_change_what_an_earlier_one_guards() {
+    let caller = format!(
+        "start s -> t\neval t do==(if~stage=null~then~0~else~stage)+1 result=stage -> c\n{}
+        flow c -> x\nxor x -> t [= stage < 2], r default\nuser r who=rev -> e\nend e",
+        call("child", "")
+    );
+    let called = format!(
+        "start s -> x\nxor x -> g [= stage = 1], b default\n{GUARD} -> e\nuser b who=bob -> e\nend e"
+    );
+    for amount in [5000, 90_000] {
+        let mut family = Family::of(&caller, &called);
+        family.members[0].may_stop = true;
+        family.caller("start by=ines $amount=5000");
+        family.child("complete g user=cfo");
+        family.child(&format!("complete b user=bob $amount={amount}"));
+        goes_on(&family, amount == 5000);
+    }
+}
+
+#[test]
+fn a_status_that_the_guard_has_set_is_a_flag_although_all_is_guarded() {
+    let called = "start s -> g\nuser g who=cfo +guarded=* +autoSkip==status=\"ok\" -> e\nend e";
+    for given in ["", "$status=new"] {
+        let mut family = Family::of(&reviewed(&call("child", ""), "c"), called);
+        family.members[0].may_stop = true;
+        family.caller(&format!("start by=ines $amount=5000 {given}"));
+        family.child("complete g user=cfo $status=ok");
+        family.caller("complete r user=rev decision=reject; complete fix user=ines $amount=90000");
+        goes_on(&family, false);
+    }
+}
+
+#[test]
+fn the_invoice_that_a_worker_fetches_behind_a_payment_is_a_new_request() {
+    let caller = format!(
+        "start s -> c\n{}\nflow c -> pay\njob pay pays=true -> next\njob next -> x
+        xor x -> c [= more], e default\nend e",
+        call("child", "")
+    );
+    let mut family = Family::of(&caller, &asks_if("kind = \"it\"").replace(FLAG, "task t"));
+    family.caller("start by=ines $amount=5000 $kind=it");
+    family.child("complete g user=cfo");
+    family.caller("complete-job pay; complete-job next $more=true $amount=700 $kind=rent");
+    assert_eq!(family.state(), "pay");
+}

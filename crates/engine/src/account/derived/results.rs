@@ -9,7 +9,7 @@ use expr::Value;
 use super::stale::{Made, Values};
 use super::{Step, Walk, began_at};
 use crate::account::choices::LeftOut;
-use crate::account::{called, calls, refusals, rests};
+use crate::account::{called, calls, recount, refusals, rests};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed::{self, Anew};
@@ -17,6 +17,7 @@ use crate::data::evaluate::{self, DECISIONS};
 use crate::data::node_form;
 use crate::element::{business_rule_task, io_mapping};
 use crate::instance::{DECISION, Doer, OUTCOME_VARIABLES, Visit};
+use crate::key::Key;
 use crate::model;
 
 impl Walk<'_, '_> {
@@ -279,21 +280,29 @@ impl Walk<'_, '_> {
 }
 
 /// True for a result of an earlier visit of a call that the family reads, unless the newest instance has computed it
-/// again, and not from its old value.
+/// again.
 fn still_matters(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     let record = ctx.state().effects().get((call, ctx.state().visits(call)));
     let Some(Doer::Call(_, children)) = record.map(|it| &it.work) else { return true };
-    let has_made_it = |there: &Ctx<'_>| {
-        let mut visits = there.state().visits_that_stand().into_iter().map(|it| it.1);
-        !there.model.builds_on(name)
-            && visits.any(|it| {
-                it.left > 0 && model::results(there.element(it.element)).any(|it| it == name)
-            })
-    };
     (calls::is_named_in(ctx, name)
         || calls::is_named_below(ctx, call, name)
         || calls::is_named_by_callers(ctx, name))
-        && children.last().is_none_or(|it| called::inside(ctx, *it, has_made_it) != Some(true))
+        && children.last().is_none_or(|it| !has_made(ctx, *it, name))
+}
+
+/// True if an instance or one that it has called has computed a variable. A running total builds on the old value, so
+/// that does not count, but a mere count does.
+fn has_made(ctx: &Ctx<'_>, instance: Key, name: &str) -> bool {
+    let read = |there: &Ctx<'_>| {
+        let mut visits = there.state().visits_that_stand().into_iter().map(|it| it.1);
+        let makes = |it: &Visit| {
+            model::results(there.element(it.element)).any(|it| it == name)
+                || it.called.iter().any(|it| has_made(there, *it, name))
+        };
+        (!there.model.builds_on(name) || recount::is_of_file(there, name))
+            && visits.any(|it| it.left > 0 && makes(it))
+    };
+    called::inside(ctx, instance, read) == Some(true)
 }
 
 /// True for a call or a job that a line has led back to. How else it could have ended does not matter any more, nor

@@ -85,13 +85,15 @@ impl Rounds<'_, '_> {
         let (ctx, began) = (self.ctx, earlier_call::began_at(self.ctx, self.call));
         let (at, first_call) = (self.came_back_at(*began.first()?), *began.last()?);
         let results = ctx.model.definition().elements.iter().flat_map(model::results);
-        let (results, mut values) = (BTreeSet::from_iter(results), Variables::new());
+        let results = BTreeSet::from_iter(results);
+        let mut values = self.first_results(first_call);
+        values.retain(|name, _| !kept.contains(&**name));
         let changes = ctx.state().account().changes_at(self.entered_at(at).min(first_call));
-        for (when, change) in
-            changes.take_while(|it| it.0 <= at).filter(|it| it.1.holder == PROCESS)
-        {
+        let changes = changes.take_while(|it| it.0 <= at).filter(|it| it.1.holder == PROCESS);
+        for (when, change) in changes {
+            let is_next = self.begins_next_request(when, change, kept);
             for (name, before) in &change.before {
-                if kept.contains(&**name) || self.is_of_request(change, name) {
+                if is_next || kept.contains(&**name) || self.is_of_request(change, name) {
                     values.remove(name);
                 } else if when >= first_call || results.contains(&**name) {
                     values.entry(name.clone()).or_insert(before.clone().unwrap_or(Value::Null));
@@ -101,6 +103,26 @@ impl Rounds<'_, '_> {
         values.retain(|_, value| !is_digest(value));
         values.extend(self.words_before());
         Some(Forgotten { at, values })
+    }
+
+    /// The results that had no value before the first round. The account has no change for them, because nothing
+    /// rested on them yet.
+    fn first_results(&self, first_call: u64) -> Variables {
+        let (ctx, state) = (self.ctx, self.ctx.state());
+        let repeated = choices::all(ctx).filter(|it| state.visits(*it) > 1 && !self.is_behind(*it));
+        let names = repeated.flat_map(|it| model::results(ctx.element(it)));
+        let first = names.filter(|it| !state.account().was_changed(it, 0, first_call));
+        first.map(|it| (it.into(), Value::Null)).collect()
+    }
+
+    /// True if somebody brings a new guarded value, and more with it, once a round has been paid.
+    fn begins_next_request(&self, at: u64, change: &Change, kept: &BTreeSet<String>) -> bool {
+        let has_paid = |it: &Visit| {
+            (1..at).contains(&it.left) && calls::leads_to_payment(self.ctx, it.element)
+        };
+        change.writer.as_ref().is_none_or(|it| !it.person.is_empty())
+            && change.before.iter().any(|it| kept.contains(&*it.0))
+            && self.way().any(has_paid)
     }
 
     /// The decisions without those behind the call.
@@ -128,13 +150,14 @@ impl Rounds<'_, '_> {
         let is_before = |vote: u64| {
             state.decisions().iter().any(|it| it.revision == vote && !self.is_behind(it.element))
         };
+        let was_set = change.before.iter().any(|it| &*it.0 == name && it.1.is_some());
         let counts = change.writer.as_ref().is_some_and(|it| match &*it.person {
             "" => called::was_submitted_in(ctx, it.vote, name),
             person => it.is_submit || Some(person) == state.initiator() || is_before(it.vote),
         });
         counts
             || ctx.model.field(name).is_some_and(|it| it.calculate.is_some())
-            || (change.is_by_person() && choices::is_guarded(ctx, name))
+            || (change.is_by_person() && was_set && choices::is_guarded(ctx, name))
     }
 
     /// True for the call itself too, and for the sub-processes around it.
