@@ -9,14 +9,19 @@ use bpmn::Approval;
 
 use super::is_approval;
 use super::vote::{counting_part, is_added, one_is_enough};
+use crate::RETURN;
 use crate::event::{ClosedHow, Done, ItemUnit, TaskOrigin};
 use crate::instance::{Carried, ItemState, Task, WorkItem};
 use crate::key::LocalId;
 
-/// The vote that a return interrupts. Past decisions stay, and the person who returned has that
-/// work item again.
+/// The vote that a return interrupts. Past decisions stay, and all who wanted to return have their work
+/// items again.
 pub(crate) fn interrupted(task: &Task, returned: LocalId, by: &str) -> Arc<Task> {
-    let mut vote = owned(reopened(task, |_, item| keep(item)));
+    let state = |_, item: &WorkItem| match &item.state {
+        ItemState::Decided { decision: Some(word), .. } if word == RETURN => ItemState::Open,
+        _ => keep(item),
+    };
+    let mut vote = owned(reopened(task, state));
     if let Some(item) = Arc::make_mut(&mut vote).items.get_mut(&returned) {
         Arc::make_mut(item).data.assignee = Some(by.to_owned());
     }

@@ -4,13 +4,26 @@ use std::sync::Arc;
 
 use bpmn::{Approval, Mode, ReturnParticipant};
 
+use super::rules_of;
 use super::target::{Spot, dones};
+use crate::account::rests;
 use crate::approval;
+use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::instance::{Task, Visit};
 use crate::{ClosedHow, ItemState, people};
 
-/// The same when the engine asks again by itself. A new value is for those whom the rules mean, so these search
+/// The people of a task to which somebody sends the flow with these variables.
+pub(super) fn for_move(ctx: &Ctx<'_>, spot: Spot, variables: &Variables) -> Option<Arc<Task>> {
+    let (state, node) = (ctx.state(), spot.visit(ctx.state()).element);
+    let is_new_value = variables.iter().any(|(name, value)| {
+        state.variable(spot.branch, name) != Some(value) && rests::guards(ctx, node, name)
+    });
+    let find = if is_new_value { for_new_value } else { of };
+    find(ctx, spot, rules_of(ctx, node))
+}
+
+/// The same when a task is asked about a changed value. A new value is for those whom the rules mean, so these search
 /// again if somebody else has decided, or one of them was taken out.
 pub(super) fn for_new_value(ctx: &Ctx<'_>, spot: Spot, rules: &Approval) -> Option<Arc<Task>> {
     let (vote, visit) = (of(ctx, spot, rules)?, spot.visit(ctx.state()));

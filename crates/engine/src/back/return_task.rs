@@ -287,7 +287,7 @@ pub(crate) fn check(ctx: &mut Ctx<'_>, back: &GoBack<'_>) -> Result<(), Rejectio
 pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     let way_in = WayIn::to(ctx.state(), back.to.spot);
     let Spot { branch, index } = way_in.outside;
-    let vote = earlier_people::of(ctx, back.to.spot, rules_of(ctx, back.to.element));
+    let vote = earlier_people::for_move(ctx, back.to.spot, back.variables);
     let given = GivenBack::by(ctx, back);
     let keeps = back.siblings == Some(SiblingPolicy::Keep);
     let way = set_aside::way_out(ctx.state(), back.moved, branch, keeps);

@@ -385,7 +385,10 @@ fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind
         }
         Who::Handler(node) => {
             let handlers = earlier_work::handlers(desk.ctx.state(), desk.branch, *node);
-            users_or(handlers, GapKind::Settled, "nobody has handled the task of handlerOf")
+            let is_waived =
+                node.is_some_and(|it| desk.ctx.state().account().is_passed_over_since(it, 0));
+            let kind = if is_waived { GapKind::Lost } else { GapKind::Settled };
+            users_or(handlers, kind, "nobody has handled the task of handlerOf")
         }
         Who::Resolver(name) => users(resolver::answer(desk, name)),
     };

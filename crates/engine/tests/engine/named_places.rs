@@ -444,3 +444,30 @@ fn who_only_helped_at_a_task_does_not_confirm_it_alone() {
         says(&after(&process, &format!("{acts}; complete c user=cfo")), "Completed");
     }
 }
+
+#[test]
+fn all_who_have_returned_see_the_request_that_comes_straight_back() {
+    let rules = "who=ann,cy +mode=all back.strategy=last_submitter back.resubmit=straight_back";
+    let acts = "return a user=ann to=initiator; return a user=cy to=initiator; complete s user=ines; \
+        complete a user=cy";
+    says(&before_carl(rules, acts), "= a");
+    says(&before_carl(rules, &format!("{acts}; complete a user=ann")), "= c");
+}
+
+#[test]
+fn a_return_with_a_new_value_does_not_go_to_a_former_substitute() {
+    let process = "start s -> a\nuser a who=max +guarded=amount -> c\nuser c who=carl -> e\nend e";
+    let acts = "person sub; person max away=sub:0:1000; start by=ines $amount=1; complete a user=sub; \
+        wait 5000; return c user=carl to=a";
+    for (change, person) in [("", "sub"), ("$amount=900", "max")] {
+        says(&after(process, &format!("{acts} {change}; complete a user={person}")), "= c");
+    }
+}
+
+#[test]
+fn a_waiver_does_not_pass_the_task_of_its_handler() {
+    let process = "start s -> a\nuser a who=max -> b\nuser b who=bob -> c
+        user c who.handlerOf=a +onEmpty=pass -> e\nend e";
+    let acts = "start by=ines; reroute to=b user=root groups=admin reason=so; complete b user=bob";
+    says(&after(process, acts), "NO_PARTICIPANT");
+}
