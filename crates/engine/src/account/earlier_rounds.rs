@@ -32,7 +32,10 @@ pub(super) fn lost_guards(ctx: &Ctx<'_>) -> Vec<Entry> {
     if found.is_empty() && !is_chosen {
         return Vec::new();
     }
-    let first = first_round(ctx, &of_request(ctx, &earlier));
+    let since_first =
+        if is_chosen { changed_since(ctx, &earlier, |_, _| false) } else { Vec::new() };
+    let changed = Vec::from_iter(found.values().flatten().chain(&since_first));
+    let first = first_round(ctx, &of_request(ctx, &earlier, &changed), &of_workers(ctx, &earlier));
     found.retain(|node, _| ctx.model.around(*node).any(|it| first.elements.contains(&it)));
     if let Some(start) = state.branch(Instance::ROOT_BRANCH).path.first() {
         let names = first.process.map(|key| unapproved_in(ctx, &earlier, &key));
@@ -96,49 +99,72 @@ fn changed_since(
     earlier.iter().find_map(|it| inside(ctx, *it, compare)?).unwrap_or_default()
 }
 
-/// The variables that a first call would have too: those that are guarded here or in the instance before, and those
-/// that people enter on the way to the lines that read them. Under `guarded="*"`, a yes or no is a flag, and so is
-/// a text that the instance before has ended with.
-fn of_request(ctx: &Ctx<'_>, earlier: &[Key]) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
-    let before = earlier.first().and_then(|it| inside(ctx, *it, |it| it.state().variables()));
-    let is_news = |name: &str| {
-        let old = before.as_ref().and_then(|it| it.get(name));
-        match ctx.state().variable(Instance::ROOT_BRANCH, name) {
-            Some(Value::Bool(_)) => false,
-            Some(Value::Number(_)) => old.is_some(),
-            new => old.is_some() && old != new,
-        }
+/// The variables that a first call would have too. These are the guarded amounts and lists that the first instance
+/// got or that have `changed`, and what people enter on the way to the lines. A changed text counts only if no amount
+/// has changed with it, because it may be a status.
+fn of_request(ctx: &Ctx<'_>, earlier: &[Key], changed: &[&String]) -> BTreeSet<String> {
+    let value = |name: &str| ctx.state().variable(Instance::ROOT_BRANCH, name);
+    let is_amount = |name: &str| {
+        matches!(value(name), Some(Value::Number(_) | Value::List(_) | Value::Context(_)))
     };
-    let mut add = |there: &Ctx<'_>| {
-        found.extend(there.model.guarded().iter().cloned());
-        for name in there.state().variables().into_keys() {
-            let is_of_file = |it: &Ctx<'_>| is_of_file(it, &name);
-            let is_value = is_news(&name)
-                && choices::is_guarded(there, &name)
-                && !is_of_file(there)
-                && !calls::is_any_caller(ctx, &is_of_file);
-            found.extend((is_value || is_entered_first(there, &name)).then(|| name.to_string()));
-        }
+    let is_flag = |there: &Ctx<'_>, name: &str| {
+        let is_of_file = |it: &Ctx<'_>| is_of_file(it, name);
+        let is_named = is_amount(name) && there.model.guarded().contains(name);
+        matches!(value(name), Some(Value::Bool(_)))
+            || (!is_named && (is_of_file(there) || calls::is_any_caller(ctx, &is_of_file)))
     };
-    add(ctx);
-    for key in BTreeSet::from_iter(earlier.first().into_iter().chain(earlier.last())) {
-        inside(ctx, *key, &mut add);
+    let mut found = BTreeSet::from_iter(changed.iter().map(|it| (*it).clone()));
+    found.retain(|it| !is_flag(ctx, it));
+    if found.iter().any(|it| is_amount(it)) {
+        found.retain(|it| is_amount(it));
     }
-    found.retain(|it| !is_word(it));
+    let first = |there: &Ctx<'_>| {
+        let later = rests::changed(there.state(), Instance::ROOT_BRANCH, 0, 0);
+        let mut given = there.state().variables();
+        given.retain(|name, _| {
+            is_amount(name)
+                && later.iter().all(|it| it.name != *name || it.was_set())
+                && choices::is_guarded(there, name)
+                && !is_flag(there, name)
+        });
+        given.into_keys().map(|it| it.to_string())
+    };
+    found.extend(earlier.last().and_then(|it| inside(ctx, *it, first)).into_iter().flatten());
+    found.extend(set_before_lines(ctx, earlier, |there, name| {
+        let vote = there.state().writer_of(name)?.vote;
+        Some(there.state().decisions().iter().find(|it| it.revision == vote)?.element)
+    }));
     found
 }
 
-/// True if a person has set a variable at a task before all that choose by it.
-fn is_entered_first(ctx: &Ctx<'_>, name: &str) -> bool {
-    let vote = ctx.state().writer_of(name).map(|it| it.vote);
-    let decided = ctx.state().decisions().iter().find(|it| Some(it.revision) == vote);
-    decided.is_some_and(|vote| {
-        let ahead = still_to_come(ctx.model.definition(), &[Point::Out(vote.element)]);
-        let choosers =
-            ctx.model.made_of(name).into_iter().flat_map(|it| ctx.model.choosing_by(&it));
-        choosers.into_iter().all(|it| it != vote.element && ahead.contains(&it))
+/// The variables that a worker has set there, so that it may do so again. Any other answer only repeats a flag.
+fn of_workers(ctx: &Ctx<'_>, earlier: &[Key]) -> BTreeSet<String> {
+    set_before_lines(ctx, earlier, |there, name| {
+        let mut records = there.state().effects().records().iter();
+        let (visit, _) = records.find(|it| it.1.answered.contains(name))?;
+        there.state().has_changed_since_start(name).then_some(visit.0)
     })
+}
+
+/// The variables that were set before all that choose by them, in the first instance or in the one before this.
+fn set_before_lines(
+    ctx: &Ctx<'_>,
+    earlier: &[Key],
+    setter: impl Fn(&Ctx<'_>, &str) -> Option<ElementIndex>,
+) -> BTreeSet<String> {
+    let read = |there: &Ctx<'_>| {
+        let is_first = |name: &String| {
+            let Some(node) = setter(there, name) else { return false };
+            let ahead = still_to_come(there.model.definition(), &[Point::Out(node)]);
+            let made = there.model.made_of(name).into_iter();
+            made.flat_map(|it| there.model.choosing_by(&it))
+                .all(|it| it != node && ahead.contains(&it))
+        };
+        let names = there.state().variables().into_keys().map(|it| it.to_string());
+        Vec::from_iter(names.filter(|it| !is_word(it)).filter(is_first))
+    };
+    let ends = BTreeSet::from_iter(earlier.first().into_iter().chain(earlier.last()));
+    ends.into_iter().filter_map(|it| inside(ctx, *it, read)).flatten().collect()
 }
 
 fn is_word(name: &str) -> bool {

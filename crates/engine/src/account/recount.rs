@@ -56,6 +56,8 @@ struct Cause {
     changed: Names,
     /// The variables that the difference has gone through.
     through: Names,
+    /// True if a worker's answer replaces the value even if it brings the same again.
+    yields_to_answer: bool,
 }
 
 impl Cause {

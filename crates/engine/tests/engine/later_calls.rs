@@ -275,3 +275,25 @@ fn the_invoice_that_a_worker_fetches_behind_a_payment_is_a_new_request() {
     family.caller("complete-job pay; complete-job next $more=true $amount=700 $kind=rent");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_flag_spares_no_guard_although_that_guards_it_or_a_worker_repeats_it() {
+    for (guarded, skip, approval, review, answer) in [
+        ("*", "level=1", "$level=1", "", ""),
+        ("*", "kind=\"back\"", "", "$kind=back", ""),
+        ("amount,kind", "kind=\"ok\"", "$kind=ok", "", ""),
+        ("amount", "done=true", "$done=true", "", "$done=true"),
+    ] {
+        let called = format!(
+            "start s -> w\njob w -> g\nuser g who=cfo +guarded={guarded} +autoSkip=={skip} -> e\nend e"
+        );
+        let mut family = Family::of(&reviewed(&call("child", ""), "c"), &called);
+        family.members[0].may_stop = true;
+        family.caller("start by=ines $amount=5000 $kind=it");
+        family.child(&format!("complete-job w; complete g user=cfo {approval}"));
+        family.caller(&format!("complete r user=rev decision=reject {review}"));
+        family.caller("complete fix user=ines $amount=90000");
+        family.child(&format!("complete-job w {answer}"));
+        says(&stops(&family), "since an earlier call");
+    }
+}

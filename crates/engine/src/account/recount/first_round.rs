@@ -34,9 +34,17 @@ pub(super) struct Forgotten {
     values: Variables,
 }
 
-/// `guarded` are the variables that keep their new values, with all that they are made of.
-pub(in crate::account) fn first_round(ctx: &Ctx<'_>, guarded: &BTreeSet<String>) -> FirstRound {
-    let (count, process) = from_callers(ctx, guarded);
+/// `guarded` are the variables that keep their new values, with all that they are made of. Workers may set
+/// those that are `answered` anew.
+pub(in crate::account) fn first_round(
+    ctx: &Ctx<'_>,
+    guarded: &BTreeSet<String>,
+    answered: &BTreeSet<String>,
+) -> FirstRound {
+    let (mut count, process) = from_callers(ctx, guarded);
+    for (name, (_, cause)) in &mut count.other {
+        cause.yields_to_answer = answered.contains(&**name);
+    }
     let mut recount = Recount::new(ctx, count);
     recount.run(None);
     FirstRound { elements: recount.turned, process }
@@ -143,21 +151,18 @@ impl Rounds<'_, '_> {
         found
     }
 
-    /// True for what a form calculates, and what the initiator has changed. So is another person's change that a task
-    /// guards, or that was made before the call.
+    /// True for what a form calculates, and what the initiator has changed. So is another person's change before the
+    /// call.
     fn is_of_request(&self, change: &Change, name: &str) -> bool {
         let (ctx, state) = (self.ctx, self.ctx.state());
         let is_before = |vote: u64| {
             state.decisions().iter().any(|it| it.revision == vote && !self.is_behind(it.element))
         };
-        let was_set = change.before.iter().any(|it| &*it.0 == name && it.1.is_some());
         let counts = change.writer.as_ref().is_some_and(|it| match &*it.person {
             "" => called::was_submitted_in(ctx, it.vote, name),
             person => it.is_submit || Some(person) == state.initiator() || is_before(it.vote),
         });
-        counts
-            || ctx.model.field(name).is_some_and(|it| it.calculate.is_some())
-            || (change.is_by_person() && was_set && choices::is_guarded(ctx, name))
+        counts || ctx.model.field(name).is_some_and(|it| it.calculate.is_some())
     }
 
     /// True for the call itself too, and for the sub-processes around it.
@@ -205,7 +210,7 @@ impl Rounds<'_, '_> {
 impl Recount<'_, '_> {
     pub(super) fn forget(&mut self) {
         for (name, value) in self.forgotten.take().into_iter().flat_map(|it| it.values) {
-            self.count.set(&name, value, Cause::default());
+            self.count.set(&name, value, Cause { yields_to_answer: true, ..Cause::default() });
         }
     }
 

@@ -69,13 +69,19 @@ impl Recount<'_, '_> {
 
     /// An answer that repeats a value is no change in the account, but it replaces the variable all the same.
     fn drop_answered(&mut self, visit: &Visit) {
-        let record = self.ctx.state().effects().get((visit.element, visit.number));
-        let record = record.filter(|it| matches!(it.work, Doer::Job(..)));
-        let is_result =
-            |name: &str| model::results(self.ctx.element(visit.element)).any(|it| it == name);
-        self.count.other.retain(|name, _| match &**name {
+        let (ctx, element) = (self.ctx, visit.element);
+        let has_answered = |name: &str, number| {
+            let record = ctx.state().effects().get((element, number));
+            record.is_some_and(|it| matches!(it.work, Doer::Job(..)) && it.answered.contains(name))
+        };
+        self.count.other.retain(|name, (_, cause)| match &**name {
             DECISION => visit.done.is_none(),
-            _ => is_result(name) || record.is_none_or(|it| !it.answered.contains(name)),
+            _ if model::results(ctx.element(element)).any(|it| *it == **name) => true,
+            _ => {
+                !(cause.yields_to_answer
+                    && has_answered(name, visit.number)
+                    && has_answered(name, 1))
+            }
         });
     }
 
