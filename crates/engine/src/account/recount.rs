@@ -396,7 +396,7 @@ fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> 
 }
 
 /// True if a form lets people enter a variable.
-fn is_offered(ctx: &Ctx<'_>, name: &str) -> bool {
+pub(super) fn is_offered(ctx: &Ctx<'_>, name: &str) -> bool {
     let offers = |at| rules_of(ctx, at).fields.named.get(name).is_some_and(|it| it.may_write());
     ctx.model.field(name).is_some() || choices::all(ctx).any(offers)
 }

@@ -380,3 +380,24 @@ fn a_job_that_a_line_has_repeated_does_not_stop_the_second_call() {
     family.child("complete a user=cfo");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn an_overwritten_total_does_not_hide_a_change_of_its_source() {
+    let guard = "user a who=cfo +guarded=total,amount";
+    for part in [
+        format!("xor x -> a [= total > 1000], c default\n{guard} -> c"),
+        format!("task x -> a\n{guard} +autoSkip==total<1000 -> c"),
+    ] {
+        let caller = format!(
+            "start s -> t\neval t do==amount*2 result=total -> x\n{part}\nuser c who=bob -> pay\n{PAY}"
+        );
+        for (amount, wanted) in [(101, "pay"), (9000, "a")] {
+            let mut family = started(&caller, IDLE);
+            family.caller(&format!("complete c user=bob $amount={amount} $total=2"));
+            if family.state() == "c" {
+                family.caller("complete c user=bob");
+            }
+            assert_eq!(family.state(), wanted, "{part}");
+        }
+    }
+}

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use bpmn::ElementIndex;
 
-use crate::account::{Point, can_approve, choices, still_to_come, tokens, way};
+use crate::account::{Point, can_approve, choices, recount, still_to_come, tokens, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed::{self, Anew};
 use crate::flow::route;
-use crate::instance::Instance;
+use crate::instance::{Instance, Visit};
 use crate::key::LocalId;
 use crate::rejection::Rejection;
 
@@ -42,6 +42,19 @@ pub(in crate::account) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Resu
         }
     }
     Ok(())
+}
+
+/// True if a person has overwritten the result of a script that no form offers, and no guard of it has decided since
+/// the script. Then the result still stands for its sources.
+pub(super) fn is_unseen(ctx: &Ctx<'_>, script: &Visit, name: &str) -> bool {
+    let has_seen = |it: &Visit| {
+        let is_asked = !it.decided.is_empty() || !it.called.is_empty() || it.left == 0;
+        it.gave > script.gave && is_asked && choices::concerns(ctx, it.element, name, false)
+    };
+    computed::gives(ctx.element(script.element))
+        && ctx.state().was_set_by_person(name)
+        && !recount::is_offered(ctx, name)
+        && !ctx.state().visits_that_stand().iter().any(|it| has_seen(it.1))
 }
 
 /// A guarding node to which lines ahead lead with the result of a script, and not with the present value.

@@ -7,7 +7,7 @@ use bpmn::{CallActivity, ElementIndex, ElementKind, Mapping, Repeat, ServiceTask
 use expr::Value;
 
 use super::stale::{Made, Values};
-use super::{Step, Walk, began_at};
+use super::{Step, Walk, began_at, overwritten};
 use crate::account::choices::LeftOut;
 use crate::account::{called, calls, recount, refusals, rests};
 use crate::command::Variables;
@@ -52,7 +52,9 @@ impl Walk<'_, '_> {
         };
         made.extend(self.steered(step));
         // Whoever has changed a variable since has replaced what the visit gave it.
-        made.retain(|(name, _)| !later.has(name));
+        made.retain(|(name, it)| {
+            !later.has(name) || (it.is_some() && overwritten::is_unseen(ctx, step.visit, name))
+        });
         if self.instalments.contains(&element) {
             let totals = self.makers.iter_mut().filter(|it| ctx.model.builds_on(it.0));
             totals.for_each(|it| *it.1 = usize::MAX);
