@@ -54,7 +54,7 @@ use crate::model::Model;
 
 use way::pays;
 pub(crate) use way::{
-    Point, can_approve, can_reach, current, goes_out, has_effect, is_over, reach_until,
+    Point, can_approve, can_reach, current, goes_out, has_effect, is_over, reach_until, rows,
     still_to_come, tokens,
 };
 

@@ -292,7 +292,7 @@ fn error_catchers(definition: &Definition, at: ElementIndex) -> Vec<ElementIndex
 }
 
 /// The place of each element in its scope, in the order of the flow. A line to an earlier place leads back.
-pub(super) fn rows(definition: &Definition) -> Vec<usize> {
+pub(crate) fn rows(definition: &Definition) -> Vec<usize> {
     let mut row = vec![0; definition.elements.len()];
     for (start, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
         if matches!(it.kind, ElementKind::StartEvent(_)) && row[start.0 as usize] == 0 {

@@ -8,7 +8,9 @@
 use bpmn::FlowIndex;
 
 use super::leave;
+use crate::account;
 use crate::ctx::Ctx;
+use crate::instance::Visit;
 use crate::key::LocalId;
 
 /// Cuts the active path of a branch that takes such a line, from the newest visit of its target on.
@@ -20,6 +22,19 @@ pub(crate) fn forget(ctx: &mut Ctx<'_>, branch: LocalId, flow: FlowIndex) {
     }
     let path = &ctx.state().branch(branch).path;
     if let Some(at) = path.iter().rposition(|visit| visit.element == flow.target) {
-        leave::forget(ctx, branch, at);
+        let from = round_before(ctx, path, at).unwrap_or(at);
+        leave::forget(ctx, branch, from);
     }
+}
+
+/// Where the round before a visit began, if the visit lies on a line back and that round stands. Its decisions were
+/// made anew, so they must not count again when the newer ones are cut.
+fn round_before(ctx: &Ctx<'_>, path: &[Visit], at: usize) -> Option<usize> {
+    let (definition, (before, since)) = (ctx.model.definition(), path.split_at(at));
+    let source = definition.flow(since[0].flow?).source;
+    before.last().filter(|it| it.element == source)?;
+    let rows = account::rows(definition);
+    let is_earlier = |it: &&Visit| rows[it.element.0 as usize] < rows[since[0].element.0 as usize];
+    let mut again = since.iter().filter(is_earlier);
+    again.find_map(|visit| before.iter().rposition(|it| it.element == visit.element))
 }

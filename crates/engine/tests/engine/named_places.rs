@@ -471,3 +471,19 @@ fn a_waiver_does_not_pass_the_task_of_its_handler() {
     let acts = "start by=ines; reroute to=b user=root groups=admin reason=so; complete b user=bob";
     says(&after(process, acts), "NO_PARTICIPANT");
 }
+
+#[test]
+fn a_second_rework_does_not_bring_back_the_approvals_of_the_first_round() {
+    let process =
+        "start s -> y\nuser y who=yan -> w\nxor w -> d [= decision = \"reject\"] rework, z default
+        user z who=zed -> x\nxor x -> d [= decision = \"reject\"] rework, e default
+        user d who=ines -> y\nend e";
+    let acts = "start by=ines; complete y user=yan; complete z user=zed decision=reject; \
+        complete d user=ines; complete y user=yan decision=reject";
+    for back in ["retract z user=zed", "return d user=ines to=z"] {
+        let printed = after(process, &format!("{acts}; {back}"));
+        assert!(printed.starts_with('!'), "{back}: {printed}");
+    }
+    let third = "complete d user=ines; complete y user=yan; complete z user=zed";
+    says(&after(process, &format!("{acts}; {third}")), "Completed");
+}
