@@ -83,7 +83,7 @@ fn unapproved_in(ctx: &Ctx<'_>, earlier: &[Key], key: &str) -> Vec<String> {
 }
 
 /// The variables that have changed since the newest approval that counts, or since a waiver of this debt. Without
-/// either, since the first instance.
+/// either, since the first instance. If that is gone, any may have changed.
 fn changed_since(
     ctx: &Ctx<'_>,
     earlier: &[Key],
@@ -96,7 +96,11 @@ fn changed_since(
         let at = approved.map(|it| it.1).or(is_whole.then_some(u64::MAX))?;
         Some(changed(ctx, there, at))
     };
-    earlier.iter().find_map(|it| inside(ctx, *it, compare)?).unwrap_or_default()
+    let all = || {
+        let names = ctx.state().variables().into_keys().filter(|it| !is_word(it));
+        names.map(|it| it.to_string()).collect()
+    };
+    earlier.iter().find_map(|it| inside(ctx, *it, compare)?).unwrap_or_else(all)
 }
 
 /// The variables that a first call would have too. These are the guarded amounts and lists that the first instance

@@ -1,5 +1,7 @@
 //! A call that is made again leaves out the guard of a changed value only as a first call would.
 
+use engine::Instance;
+
 use crate::one_account::Family;
 use crate::owed_people::says;
 use crate::support::model;
@@ -296,4 +298,13 @@ fn a_flag_spares_no_guard_although_that_guards_it_or_a_worker_repeats_it() {
         family.child(&format!("complete-job w {answer}"));
         says(&stops(&family), "since an earlier call");
     }
+}
+
+#[test]
+fn a_flag_spares_no_guard_if_the_earlier_instance_is_gone() {
+    let mut family =
+        sent_back(&reviewed(&call("child", ""), "c"), &asks_if("done != true"), NOBODY);
+    family.members[1].instance = Instance::unborn(family.members[1].instance.key());
+    family.caller("complete fix user=ines $amount=90000");
+    goes_on(&family, false);
 }
