@@ -401,3 +401,27 @@ fn an_overwritten_total_does_not_hide_a_change_of_its_source() {
         }
     }
 }
+
+#[test]
+fn a_large_value_leaves_out_a_node_that_has_rejected_only_if_nothing_else_could() {
+    let long = "x".repeat(600);
+    for (line, refers, is_paid) in [
+        ("decision = \"legal\" or note = \"law\"", "decision=legal", false),
+        ("note != \"short\"", "", true),
+    ] {
+        let inner = REFERRED.replace("LINE", line).replace("guarded=amount", "guarded=note");
+        let caller = format!(
+            "start s -> f\nand f -> k, b\nsub k -> j {{\n{inner}\n}}\nuser b who=bob -> j\nand j -> pay\n{PAY}"
+        );
+        let mut family = Family::of(&caller, IDLE);
+        family.members[0].may_stop = true;
+        family.caller(&format!("start by=ines $note={long}; complete z user=cfo {refers}"));
+        family.caller("complete l user=law decision=reject; complete b user=bob $note=short");
+        family.caller("complete n user=clerk; complete z user=cfo");
+        assert_eq!(
+            (family.state() == "pay", stops(&family).is_empty()),
+            (is_paid, is_paid),
+            "{line}"
+        );
+    }
+}

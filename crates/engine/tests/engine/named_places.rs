@@ -428,6 +428,14 @@ fn a_new_value_is_for_those_who_could_fill_their_own_places() {
         let first = first.replace("start", "start by=ines $amount=100");
         let acts = format!("{people}; {first}; complete c user=carl $amount=900");
         says(&after(&process, &acts), wanted);
+        let owner = match wanted {
+            "NO_PARTICIPANT" => continue,
+            "law" => "l groups=law",
+            person => person.trim(),
+        };
+        says(&after(&process, &format!("{acts}; complete a user={owner}")), "= a");
+        let others = format!("{acts}; complete a user=f groups=fin; complete a user=dep");
+        assert!(after(&process, &others).starts_with('!'), "{who}");
     }
 }
 
