@@ -283,12 +283,28 @@ pub(crate) fn refuses(ctx: &Ctx<'_>) -> bool {
 fn refuses_apart_from(ctx: &Ctx<'_>, is_answered: impl Fn(&EndEvent) -> bool) -> bool {
     let state = ctx.state();
     let tasks = state.activities().having(Measure::Tasks);
-    let mut tasks = tasks.filter(|(_, it)| ctx.model.is_main(it.element));
+    let mut tasks = tasks.filter(|(_, it)| ctx.model.speaks_for_request(it.element));
     is_rejected(ctx)
         || refusals::unsettled(ctx).iter().any(|it| !it.may_be_mended)
         || refused_ends::counting(ctx).any(|it| !is_answered(it))
         || tasks.any(|(id, _)| is_refusal(&approval::lost_refusals::word_of(ctx, *id)))
         || running(state).any(|it| inside(ctx, it, refuses) == Some(true))
+}
+
+/// The debt of a call in whose instance, or further down, somebody has refused beside the flow.
+pub(super) fn refused_beside(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let has_one = |there: &Ctx<'_>| {
+        let mut way = way::current(there.model.definition(), there.state(), None).into_iter();
+        !refusals::of_side_branches(there).is_empty()
+            || refused_ends::has_one_beside(there)
+            || way.any(|it| refused_beside(there, it).is_some())
+    };
+    let broken_off = state.account().broken_off(visit).map(|it| it.child);
+    let mut children = visit.called.last().copied().into_iter().chain(broken_off);
+    (children.any(|it| inside(ctx, it, has_one) == Some(true))
+        && state.account().waived_at(DebtKind::Refusal, visit.gave).is_none())
+    .then(|| Entry::new(DebtKind::Refusal, state, spot, visit.gave))
 }
 
 /// True if an approval in the instance of a call that was broken off guards a variable of the caller. If the call
@@ -416,11 +432,15 @@ fn not_handed_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
 }
 
 /// The variables that have changed in an instance and were approved there. If it has completed, also those that a
-/// person has changed, so that its lines may have left out who guards them.
+/// person or a command has changed, so that its lines may have left out who guards them.
 fn changed_under_guard(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
     let (state, approved) = (ctx.state(), calls::approved(ctx, None, false));
     let has_completed = state.outcome().is_some_and(|it| it.class == OutcomeClass::Completed);
-    let is_entered = |name: &str| state.writer_of(name).is_some_and(|it| !it.person.is_empty());
+    let is_entered = |name: &str| {
+        let is_result =
+            |it: &(LocalId, &Visit)| (it.1.gave..it.1.left).contains(&state.changed_at(name));
+        state.was_set_by_person(name) || !state.visits_that_stand().iter().any(is_result)
+    };
     let mut changed = rests::changed(state, Instance::ROOT_BRANCH, 0, 0);
     changed.retain(|it| {
         approved.contains(&*it.name)

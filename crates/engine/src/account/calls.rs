@@ -59,7 +59,17 @@ pub(super) fn handed(model: &Model, element: ElementIndex, name: &str) -> Vec<St
     found
 }
 
-/// True if a task of a called process, or of those that it calls, guards what it gets of a variable.
+/// The name under which a call hands a variable in as it is, if that is another.
+pub(super) fn renamed<'m>(model: &'m Model, element: ElementIndex, name: &str) -> Option<&'m str> {
+    let source = model.definition().element(element);
+    let ElementKind::CallActivity(call) = &source.kind else { return None };
+    let mut all = source.extras().inputs.iter().chain(&call.own.inputs).chain(&call.inputs);
+    let copy =
+        all.find(|it| it.target.len() == 1 && it.target[0] != name && model.copies(it, name))?;
+    Some(&copy.target[0])
+}
+
+/// True if a task or a rule of a called process, or of those that it calls, guards what it gets of a variable.
 /// After a new submit it is enough that people decide there.
 fn is_guarded_below(
     ctx: &Ctx<'_>,
@@ -82,6 +92,10 @@ fn is_any_guarded(
         return false;
     };
     let names: BTreeSet<String> = names.iter().flat_map(|it| model.made_of(it)).collect();
+    let mut of_rules = model.rule_conditions.values().flat_map(|it| it.names());
+    if of_rules.any(|it| names.contains(&**it)) {
+        return true;
+    }
     let all = (0u32..).map(ElementIndex).zip(&model.definition().elements);
     all.into_iter().any(|(element, it)| match &it.kind {
         ElementKind::UserTask(task) if task.rules().guarded.is_empty() => {

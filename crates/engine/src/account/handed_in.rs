@@ -1,15 +1,17 @@
 //! What a caller has made of a variable for its call: calculated fields, mappings, runs and the name of the
 //! process. The called instance has only the results, so it can't follow a change of that variable itself.
 
+use std::sync::Arc;
+
 use bpmn::{ElementIndex, ElementKind, Expression, Repeat, Text};
 
 use super::rests::Changed;
-use super::{calls, choices};
+use super::{called, calls, choices, rests};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::io_mapping;
-use crate::instance::{Activity, Instance};
+use crate::instance::{Activity, Instance, Visit};
 use crate::key::LocalId;
 
 /// True if the call would have been another for the new value, in a way that a guard depends on.
@@ -48,6 +50,45 @@ pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
         calls_other_guards || has_other_runs || has_old_result
     };
     calls::as_if_handed_back(ctx, change, is_stale) == Some(true)
+}
+
+/// The same once the call has ended: the variables that it has handed back with values for which it would have been
+/// another. What its file computes is left out, because each call would change that anew.
+pub(super) fn handed_back(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    let (state, node) = (ctx.state(), visit.element);
+    let (ElementKind::CallActivity(call), [child]) = (&ctx.element(node).kind, &visit.called[..])
+    else {
+        return Vec::new();
+    };
+    let is_stale = |there: &Ctx<'_>, name: &str| {
+        let (own, handed) = (there.state(), calls::handed(ctx.model, node, name));
+        let is_entered = !calls::computes(ctx, ctx.model, node, name)
+            || handed.iter().any(|it| own.was_set_by_person(it));
+        let is_guarded = handed.iter().any(|it| choices::is_guarded(there, it));
+        let now = given(ctx, (branch, node), Variables::new());
+        let is_old_result = |it: &String| {
+            !own.has_changed_since_start(it)
+                && own.variable(Instance::ROOT_BRANCH, it) != now.get(&**it)
+                && (is_guarded || choices::is_guarded(there, it))
+                && calls::is_named_in(there, it)
+        };
+        let calls_other_guards = || {
+            let Text::Expression(which) = &call.called else { return false };
+            let key =
+                evaluate::value(ctx, branch, which).map(|it| it.to_text()).unwrap_or_default();
+            ctx.model.read_by(which).any(|it| &**it == name)
+                && *key != *own.definition().key
+                && (is_guarded || calls::would_guard(ctx, node, &key, name))
+        };
+        let has_changed_copy = handed.iter().any(|it| own.has_changed_since_start(it));
+        is_entered && has_changed_copy && (handed.iter().any(is_old_result) || calls_other_guards())
+    };
+    let mut results = rests::changed(state, branch, visit.gave, 0);
+    results.retain(|it| {
+        (visit.gave..visit.left).contains(&state.changed_at(&it.name))
+            && called::inside(ctx, *child, |there| is_stale(there, &it.name)) == Some(true)
+    });
+    results.into_iter().map(|it| it.name).collect()
 }
 
 /// What an expression gives now, if it gave something else with the old values.

@@ -82,7 +82,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
     }
     let is_payment = calls::leads_to_payment(ctx, element);
     if is_payment {
-        let mut beside = refusals::beside(ctx, branch);
+        let mut beside = refusals::before_payment(ctx, branch);
         beside.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
         found.extend(beside);
     }
@@ -121,7 +121,7 @@ pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
         return;
     }
     let mut work = BTreeSet::from_iter(with_other_values(ctx, before));
-    if !refusals::standing(ctx, None).is_empty() {
+    if !refusals::standing(ctx, None).is_empty() || !refusals::of_side_branches(ctx).is_empty() {
         work.extend(
             open_work::untouched(ctx, before).into_iter().filter(|it| pays(ctx.element(it.2))),
         );

@@ -51,13 +51,30 @@ pub(crate) fn standing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Refusal> {
     standing_since(ctx, to, ctx.state().account().unnamed_moves()[1])
 }
 
-/// Those in the whole instance that concern a branch: they are of no other run, and have not started it.
-pub(super) fn beside(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Entry> {
-    let all = standing(ctx, None).into_iter().map(|it| it.entry);
-    all.filter(|it| {
-        !ctx.state().is_of_another_run(it.spot.branch, branch) && !was_set_off(ctx, branch, it.id)
-    })
-    .collect()
+/// Those of tasks beside the flow. They stop only their own branches, and payments.
+pub(super) fn of_side_branches(ctx: &Ctx<'_>) -> Vec<Entry> {
+    let all = standing_in(ctx, None, ctx.state().account().unnamed_moves()[1], false).into_iter();
+    let is_open = |it: &Refusal| {
+        it.way.is_empty() && !compensation::is_handler(ctx.state(), it.entry.spot.branch)
+    };
+    all.filter(is_open).map(|it| it.entry).collect()
+}
+
+/// Those in the whole instance and its calls that concern a payment: they are of no other run, and have not started
+/// its branch.
+pub(super) fn before_payment(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Entry> {
+    let mut all = Vec::from_iter(standing(ctx, None).into_iter().map(|it| it.entry));
+    all.extend(of_side_branches(ctx));
+    if ctx.model.has_calls() {
+        let way = way::current(ctx.model.definition(), ctx.state(), None).into_iter();
+        all.extend(way.filter_map(|it| called::refused_beside(ctx, it)));
+    }
+    all.into_iter()
+        .filter(|it| {
+            !ctx.state().is_of_another_run(it.spot.branch, branch)
+                && !was_set_off(ctx, branch, it.id)
+        })
+        .collect()
 }
 
 /// The standing refusals that are newer than a revision.
@@ -91,7 +108,7 @@ pub(crate) fn end_beside(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
     true
 }
 
-/// The refusals of tasks in the main flow, or of those beside it.
+/// The refusals of tasks that speak for the request, or of the others.
 fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) -> Vec<Refusal> {
     let state = ctx.state();
     if !state.account().may_have_refusal() {
@@ -102,7 +119,7 @@ fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) ->
         let visit = spot.visit(state);
         let id = visit.done.as_ref().map_or(visit.gave, |done| done.revision);
         if id < since
-            || ctx.model.is_main(visit.element) != is_main
+            || ctx.model.speaks_for_request(visit.element) != is_main
             || state.account().waived_at(DebtKind::Refusal, id).is_some()
         {
             continue;

@@ -192,6 +192,11 @@ pub(super) fn counting<'a>(ctx: &Ctx<'a>) -> impl Iterator<Item = &'a EndEvent> 
     standing(ctx).into_iter().filter(|it| it.is_main).map(|it| it.end)
 }
 
+/// True if one stands in a branch beside the flow.
+pub(super) fn has_one_beside(ctx: &Ctx<'_>) -> bool {
+    standing(ctx).iter().any(|it| !it.is_main)
+}
+
 /// The last token has ended. Does the same instead of an approval.
 pub(crate) fn end_if_one_stands(ctx: &mut Ctx<'_>) -> bool {
     let first = standing(ctx).into_iter().find(|it| it.is_main);

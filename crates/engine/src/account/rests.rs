@@ -15,8 +15,8 @@ use expr::Value;
 pub(crate) use self::comparison::{Changed, changed};
 use super::words::{EVERY, is_approval};
 use super::{
-    Entry, LateChange, Point, called, calls, can_approve, choices, copies, derived, interrupted,
-    locals, skipped, times, waivers, way,
+    Entry, LateChange, Point, called, calls, can_approve, choices, copies, derived, handed_in,
+    interrupted, locals, skipped, times, waivers, way,
 };
 use crate::approval::earlier_steps;
 use crate::back::{Spot, rules_of};
@@ -257,6 +257,9 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         (&source.kind, opening, visit.region)
     {
         chosen.extend(of_call(ctx, branch, visit, opening.at.max(waived)));
+        if waived == 0 && opening.at <= visit.gave {
+            chosen.extend(handed_in::handed_back(ctx, branch, visit));
+        }
     }
     let (ElementKind::UserTask(_), Some(opening)) = (&ctx.element(node).kind, opening) else {
         return chosen;

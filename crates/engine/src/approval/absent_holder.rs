@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bpmn::{Approval, ElementIndex};
 
 use super::decide::{change_item, task_and_rules};
-use super::vote;
+use super::{substitutes, vote};
 use crate::ctx::Ctx;
 use crate::event::{
     Assigned, AssignedHow, ClosedHow, IncidentCode, Inheritance, ItemChange, VotePart,
@@ -55,6 +55,7 @@ pub(super) fn needed_again(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId) {
 /// It is the turn of a work item. If its holder is away, the substitute gets it. True if the holder
 /// has left and the turn goes on to others.
 pub(crate) fn turn_comes(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId) -> bool {
+    substitutes::give_back(ctx, id, item);
     let (task, _) = task_and_rules(ctx, id).expect("the task is open");
     let element = ctx.state().activity(id).expect("the task is open").element;
     let found = &task.items[&item];
@@ -246,7 +247,7 @@ pub(super) fn is_vacant(item: &WorkItem) -> bool {
 }
 
 /// The seat of a vacant work item. Only its person could claim it, on coming back.
-fn vacancy(user: &str) -> Seat {
+pub(super) fn vacancy(user: &str) -> Seat {
     let user = user.to_owned();
     Seat { assignee: None, candidate_users: vec![user.clone()], substituted_from: Some(user) }
 }

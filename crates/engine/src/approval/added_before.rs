@@ -68,7 +68,7 @@ pub(super) fn join(
 ) -> Vec<LocalId> {
     let mut joined = Vec::new();
     for approver in owed {
-        let approver = &without_double_duty(draft, approver.clone());
+        end_double_duty(draft, &approver.person);
         let is_own = |it: &WorkItem| is_for(it, &approver.person) && !is_stand_in(it);
         let own = draft.items.iter().find(|it| is_own(it.1)).map(|it| *it.0);
         if own.is_some_and(|own| keep_own(rules, draft, own, approver)) {
@@ -82,7 +82,6 @@ pub(super) fn join(
             ..data.clone()
         };
         let item = WorkItem {
-            substituted_from: approver.substituted_from.clone(),
             has_veto: approver.has_veto,
             added: Some(approver.added.clone()),
             ..WorkItem::of(data)
@@ -95,16 +94,12 @@ pub(super) fn join(
 }
 
 /// Nobody is the substitute in one place and has another. The place goes back to the absent person.
-fn without_double_duty(draft: &mut Task, mut approver: AddedApprover) -> AddedApprover {
-    let is_named = |it: &WorkItem| it.added.is_none() && it.owner() == Some(&approver.person);
-    let Some(named) = draft.items.values_mut().find(|it| is_named(it)) else { return approver };
-    if is_stand_in(named) {
+fn end_double_duty(draft: &mut Task, person: &str) {
+    for named in draft.items.values_mut().filter(|it| is_stand_in(it) && it.owner() == Some(person))
+    {
         let named = Arc::make_mut(named);
         named.data.assignee = named.substituted_from.take();
-    } else if let Some(absent) = approver.substituted_from.take() {
-        approver.person = absent;
     }
-    approver
 }
 
 /// True for a named place that a substitute has yet to decide.

@@ -14,7 +14,7 @@ use crate::{REJECT, is_refusal};
 
 /// The people who have lost a refusal at the node of a task, and have no newer decision there. It does not matter
 /// who has their work items now.
-pub(crate) fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
+fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
     let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
     let is_again = state.account().asked_again().any(|it| it == open.element);
     let is_of_round = |it: &&Transition| {
@@ -33,6 +33,25 @@ pub(crate) fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
     let votes = state.votes_of(task);
     objectors.retain(|person| votes.iter().all(|it| it.operator != *person));
     objectors
+}
+
+/// True if the last word in the place of a work item is a refusal: of its person or of a substitute, and in whatever
+/// round. Other runs do not count.
+pub(super) fn was_refused_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> bool {
+    let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
+    let Some((_, found)) = state.item(item) else { return false };
+    let own = [found.person(), found.meant_for()].into_iter().flatten();
+    let substitutes = |absent| state.substitutes_of((open.branch, open.element), absent);
+    let people = BTreeSet::from_iter(own.clone().chain(own.flat_map(substitutes)));
+    let is_on_path = |it: &Transition| {
+        let path = state.branch(open.branch).path.iter();
+        path.flat_map(|visit| &visit.decided).any(|other| other.revision == it.revision)
+    };
+    let mut said = state.decisions().iter().filter(|it| {
+        it.element == open.element && people.contains(it.operator.as_str()) && !is_retracted(it)
+    });
+    said.rfind(|it| it.undone.is_some() || is_on_path(it)).is_some_and(refuses)
+        || objectors(ctx, task).iter().any(|it| people.contains(it.as_str()))
 }
 
 /// The pending work items that stand for a lost refusal. Other items stand in for an objector who has none, unless

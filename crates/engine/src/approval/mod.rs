@@ -21,6 +21,7 @@ mod permissions;
 mod runs;
 mod absent_holder;
 mod signature;
+mod substitutes;
 
 mod steps;
 pub(crate) mod vote;
@@ -51,6 +52,7 @@ pub(crate) use signature::{check_signature, sign};
 pub(crate) use steps::{
     earlier_steps, has_step_behind, insert_step, open_step, remove_step, step_of,
 };
+pub(crate) use substitutes::has_former_substitute;
 pub(crate) use vote::{turns, verdict};
 
 pub(crate) use crate::account::words::is_approval;

@@ -8,7 +8,7 @@ use bpmn::{Approval, ElementIndex};
 use super::absent_holder::{keep_place, offer_again, pass_on, tell_if_nobody_can};
 use super::decide::{change_item, go_on, leave};
 use super::outdated_votes::{note_what_is_seen, what_changed};
-use super::{added_before, is_approval, vote};
+use super::{added_before, is_approval, substitutes, vote};
 use crate::account::{debts, rests};
 use crate::ctx::Ctx;
 use crate::event::{
@@ -42,6 +42,7 @@ pub(crate) fn open(
     let added = added_before::still_owed(ctx, branch, element);
     let again = earlier(ctx).and_then(|vote| {
         let mut vote = vote.as_ref().clone();
+        substitutes::recall(ctx, (branch, element), &mut vote);
         added_before::join(rules, &mut vote, &added, data);
         asked_again(ctx, (branch, element), rules, data, vote)
     });
@@ -226,6 +227,9 @@ fn asked_again(
     }
     let pending = draft.items.iter().filter(|(_, item)| item.is_pending()).map(|(id, _)| *id);
     let pending = Vec::from_iter(pending);
+    pending
+        .iter()
+        .for_each(|it| substitutes::give_back_in(ctx, (branch, element), &mut draft, *it));
     pending.iter().for_each(|it| offer_again(ctx, element, &mut draft, *it));
     let heirs = pending.iter().filter_map(|it| pass_on(ctx, (branch, element), &mut draft, *it));
     let heirs = Heirs::from_iter(heirs);

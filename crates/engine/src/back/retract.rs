@@ -143,6 +143,10 @@ fn reopen_vote(
     }
     let by = Some(operator.user.clone());
     ctx.emit(ItemChanged { item, change: ItemChange::Opened, by, at: ctx.now });
+    if approval::has_former_substitute(ctx, task, item) {
+        // Its turn comes anew.
+        ctx.emit(ItemChanged { item, change: ItemChange::Waits, by: None, at: ctx.now });
+    }
     approval::take_turns(ctx, task);
     Ok(())
 }

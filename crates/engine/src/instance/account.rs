@@ -22,7 +22,9 @@ use crate::is_refusal;
 use crate::key::{Key, LocalId};
 
 mod changes;
+mod covers;
 mod imported;
+mod joins;
 mod people;
 mod places;
 mod renumber;
@@ -91,6 +93,8 @@ struct Seldom {
     /// Who returns, if a decision in their task would be a new submit. Their changes count as one.
     returner: Option<Writer>,
     people: people::People,
+    covers: Vec<covers::Cover>,
+    early_joins: BTreeMap<LocalId, joins::EarlyJoin>,
     lost_places: Vec<places::LostPlace>,
     request: request::Request,
     imported: Option<ImportOrigin>,
@@ -319,6 +323,7 @@ impl Instance {
                 self.account.moved_at = revision;
                 self.enter_passing(it.branch);
             }
+            Event::Token(TokenEvent::Joined(it)) => self.enter_join(it),
             // A choice of lines may have left out somebody who guards.
             Event::Token(TokenEvent::Decided(_)) if self.account.rested_at == 0 => {
                 self.account.rested_at = revision;
@@ -389,6 +394,7 @@ impl Instance {
                 let readmission = self.branch(it.branch).readmission.as_ref();
                 let chooses = readmission.is_none_or(|it| it.vote.is_none());
                 self.enter_opening(it.element, chooses);
+                self.enter_covers_of_task(it);
                 self.enter_seating(it, chooses);
                 self.enter_kept_places(it);
                 if let (TaskOrigin::Back(_), [only]) = (&it.origin, it.items.as_slice())
@@ -404,6 +410,7 @@ impl Instance {
                 self.enter_choice((it.branch, it.element));
                 self.enter_decision(it.decision.as_deref());
             }
+            TaskEvent::ItemsAdded(it) => self.enter_covers_of_added(it.task, &it.items),
             TaskEvent::ItemChanged(it) => self.enter_item(it),
             TaskEvent::Decided(it) => {
                 self.enter_decision(it.decision.as_deref());
@@ -452,6 +459,7 @@ impl Instance {
             ItemChange::Passed(_) => self.enter_decision(None),
             ItemChange::Assigned(to) => {
                 self.enter_handing(it.item, to.how);
+                self.enter_cover_of_holder(it.item, to);
                 self.enter_holder(it.item);
                 // A helper gives a work item back with variables.
                 if to.how == AssignedHow::Resolved {

@@ -85,8 +85,8 @@ impl Instance {
 
     fn said_before(&self, mut branch: LocalId, mut end: usize) -> Vec<&Done> {
         while let Some(own) = self.branches.get(&branch) {
-            let mut said = own.path.iter().take(end).rev().map(|visit| self.said_at(visit));
-            if let Some(said) = said.find(|it| !it.is_empty()) {
+            let said = self.said_on_path(branch, end);
+            if !said.is_empty() {
                 return said;
             }
             // The branch around the region visit may have gone on since that opened.
@@ -95,6 +95,23 @@ impl Instance {
             branch = parent;
         }
         Vec::new()
+    }
+
+    /// The last decisions of a branch itself, and of those that have joined it since.
+    fn said_on_path(&self, branch: LocalId, end: usize) -> Vec<&Done> {
+        let (mut found, mut todo, mut next) = (Vec::new(), Vec::new(), Some((branch, end)));
+        while let Some((branch, end)) = next {
+            for (index, visit) in self.branch(branch).path.iter().enumerate().take(end).rev() {
+                let said = self.said_at(visit);
+                if !said.is_empty() {
+                    found = if found.is_empty() { said } else { [found, said].concat() };
+                    break;
+                }
+                todo.extend(self.joined_early(branch, index));
+            }
+            next = todo.pop().map(|it| (it, usize::MAX));
+        }
+        found
     }
 
     /// The decisions at a visit, from its own task or from the last tasks inside it.
@@ -130,12 +147,11 @@ impl Instance {
     /// The branches of a region visit that were joined after it. If they all ended separately, all
     /// of them.
     fn joined(&self, region: LocalId) -> impl Iterator<Item = &Branch> {
-        let branches = self.regions.get(&region).into_iter().flat_map(|it| &it.branches);
-        let branches: Vec<&Branch> =
-            branches.filter_map(|id| self.branches.get(id)).map(AsRef::as_ref).collect();
-        let has_joined = |branch: &&Branch| matches!(branch.at, Place::Merged(_));
-        let any = branches.iter().any(has_joined);
-        branches.into_iter().filter(move |branch| !any || has_joined(branch))
+        let ids = self.regions.get(&region).into_iter().flat_map(|it| &it.branches);
+        let branches = ids.filter_map(|id| Some((*id, self.branches.get(id)?.as_ref())));
+        let has_joined = |branch: &Branch| matches!(branch.at, Place::Merged(_));
+        let any = branches.clone().any(|it| has_joined(it.1) && !self.has_joined_early(it.0));
+        branches.map(|it| it.1).filter(move |branch| !any || has_joined(branch))
     }
 
     /// The newest decision of each decided node that was not undone. For a repeated task it is a

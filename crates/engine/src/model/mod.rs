@@ -13,6 +13,7 @@ pub(crate) mod beans;
 pub(crate) mod reach;
 mod sources;
 mod dependence;
+mod side_branches;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -47,8 +48,10 @@ pub struct Model {
     readers: Vec<Reader>,
     /// Those that can read how a call has ended.
     end_readers: Vec<Reader>,
-    /// The elements of the main flow. Elsewhere a reject ends nothing by itself.
+    /// The elements of the main flow.
     main: BTreeSet<ElementIndex>,
+    /// The tasks and calls beside it that guard a value, or whose branches can end it, join it, or choose its way.
+    decisive: BTreeSet<ElementIndex>,
     has_free_words: bool,
     has_calls: bool,
     has_guarded_copies: bool,
@@ -136,6 +139,7 @@ impl Model {
             readers: Vec::new(),
             end_readers: Vec::new(),
             main,
+            decisive: BTreeSet::new(),
             has_free_words: false,
             has_calls,
             has_guarded_copies,
@@ -150,6 +154,7 @@ impl Model {
             return Err(problems);
         }
         model.form = ReadyForm::of(&model)?;
+        model.decisive = model.decisive_nodes();
         model.runs = parallel_runs::of(&model);
         model.readers = readers::of_decisions(&model, limits);
         model.end_readers = readers::of_ends(&model, limits);
@@ -263,7 +268,7 @@ impl Model {
         };
         match task.rules().on_reject {
             OnReject::Unsaid
-                if self.is_main(element)
+                if self.speaks_for_request(element)
                     && !readers::may_read(
                         self,
                         element,

@@ -197,12 +197,14 @@ fn remind(ctx: &mut Ctx<'_>, task: LocalId) {
     }
 }
 
-/// Gives each open work item to the nearest leader of its owner who may have it.
+/// Gives each open work item to the nearest leader of its owner who may have it. The owner is not the substitute.
 fn escalate(ctx: &mut Ctx<'_>, task: LocalId) {
     let mut is_stuck = false;
     for item in open_items(ctx, task) {
         let Some((_, held)) = ctx.state().item(item) else { continue };
-        let holders = match held.owner() {
+        let open = &ctx.state().activities()[&task];
+        let absent = ctx.state().cover_of((open.branch, open.element), held).map(|it| it.1);
+        let holders = match absent.or(held.owner()) {
             Some(owner) => vec![owner.to_owned()],
             None => held.data.candidate_users.clone(),
         };

@@ -465,10 +465,11 @@ fn all_who_have_returned_see_the_request_that_comes_straight_back() {
 #[test]
 fn a_return_with_a_new_value_does_not_go_to_a_former_substitute() {
     let process = "start s -> a\nuser a who=max +guarded=amount -> c\nuser c who=carl -> e\nend e";
-    let acts = "person sub; person max away=sub:0:1000; start by=ines $amount=1; complete a user=sub; \
-        wait 5000; return c user=carl to=a";
-    for (change, person) in [("", "sub"), ("$amount=900", "max")] {
-        says(&after(process, &format!("{acts} {change}; complete a user={person}")), "= c");
+    let acts =
+        "person sub; person max away=sub:0:1000; start by=ines $amount=1; complete a user=sub";
+    for (wait, person) in [(1, "sub"), (5000, "max")] {
+        let again = format!("wait {wait}; return c user=carl to=a $amount=900");
+        says(&after(process, &format!("{acts}; {again}; complete a user={person}")), "= c");
     }
 }
 
@@ -494,4 +495,13 @@ fn a_second_rework_does_not_bring_back_the_approvals_of_the_first_round() {
     }
     let third = "complete d user=ines; complete y user=yan; complete z user=zed";
     says(&after(process, &format!("{acts}; {third}")), "Completed");
+}
+
+#[test]
+fn nobody_removes_their_added_approver_after_a_reject_of_an_earlier_round() {
+    let rules = "who=ann,bob +mode=vote +passAt=2";
+    let acts = "add a user=ann who=xan; complete a user=xan decision=reject; complete a user=ann; \
+                complete a user=bob; return c user=carl to=a; remove a who=xan";
+    says(&before_carl(rules, &format!("{acts} user=ann")), "! SIGN_NOT_REMOVABLE");
+    says(&before_carl(rules, &format!("{acts} user=root groups=admin")), "WAIVED");
 }

@@ -261,8 +261,10 @@ fn an_added_approver_stays_when_a_line_leads_back_to_the_task() {
     is_paid_after(&process, refused, &["x", "ann"]);
     let again = format!("{refused}; complete a user=x decision=reject");
     is_paid_after(&process, &again, &["x", "ann"]);
+    says(&after(&process, &format!("{refused}; remove a who=x user=ann")), "SIGN_NOT_REMOVABLE");
+    let outlasted = format!("{refused}; complete a user=x; complete a user=ann decision=reject");
     let removed =
-        format!("{refused}; remove a who=x user=ann; complete a user=ann decision=reject");
+        format!("{outlasted}; remove a who=x user=ann; complete a user=ann decision=reject");
     is_paid_after(&process, &removed, &["ann"]);
 }
 

@@ -14,7 +14,7 @@ use super::{
     throws_of,
 };
 use crate::account::words::is_yes;
-use crate::account::{Point, calls, choices, derived, rests, way};
+use crate::account::{Point, called, calls, choices, derived, rests, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
@@ -163,11 +163,15 @@ fn by_event(ctx: &Ctx<'_>, spot: Spot) -> Option<Cut> {
         let from = events.filter(|it| *it != next).collect();
         return Some(Cut { from, branch, next, at: event.gave.max(event.left) });
     }
-    // The error of a task comes from a person or a worker.
-    let is_task =
-        !matches!(source.kind, ElementKind::SubProcess { .. } | ElementKind::CallActivity(_));
+    // The error of a task comes from a person or a worker, and what has led a called process to its own is not on this
+    // way. Its refusal is an answer, though.
+    let is_from_outside = || match source.kind {
+        ElementKind::SubProcess { .. } => false,
+        ElementKind::CallActivity(_) => called::refusal(ctx, spot).is_none(),
+        _ => true,
+    };
     let is_ended = visit.left == 0 && event_behind(ctx, spot).is_some();
-    (is_ended && (is_task || interrupted(ctx, spot).is_some())).then(|| Cut {
+    (is_ended && (is_from_outside() || interrupted(ctx, spot).is_some())).then(|| Cut {
         from: vec![Point::In(node)],
         branch,
         next,

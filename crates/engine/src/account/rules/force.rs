@@ -9,6 +9,7 @@ use expr::Value;
 
 use super::condition::Condition;
 use super::reach::{self, Stake};
+use crate::account::calls;
 use crate::command::{DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate;
@@ -140,12 +141,24 @@ impl Force {
         callers.find_map(|it| it.1.initiator()).or(ctx.state().initiator())
     }
 
-    /// A variable as a branch sees it. If the instance has none of that name, its callers may have.
+    /// A variable as a branch sees it. If the instance has none of that name, its callers may have. Their calls may
+    /// have handed it in under another, and then people see that copy.
     pub(super) fn value(&self, ctx: &Ctx<'_>, branch: Option<LocalId>, name: &str) -> Value {
         let state = ctx.state();
-        let own = branch.map_or_else(|| of_process(state, name), |it| state.variable(it, name));
-        let found = own.or_else(|| self.callers.iter().find_map(|it| of_process(&it.1, name)));
-        found.cloned().unwrap_or(Value::Null)
+        let own =
+            |name| branch.map_or_else(|| of_process(state, name), |it| state.variable(it, name));
+        let of_callers = || {
+            let height = self.callers.iter().position(|it| of_process(&it.1, name).is_some())?;
+            let (mut name, mut found) = (name, of_process(&self.callers[height].1, name));
+            for (at, (model, caller)) in self.callers[..=height].iter().enumerate().rev() {
+                let below = at.checked_sub(1).map(|it| &self.callers[it].1);
+                let call = below.unwrap_or(state).parent().and_then(|it| caller.activity(it.call));
+                name = call.and_then(|it| calls::renamed(model, it.element, name)).unwrap_or(name);
+                found = below.map_or_else(|| own(name), |it| of_process(it, name)).or(found);
+            }
+            found
+        };
+        own(name).or_else(of_callers).cloned().unwrap_or(Value::Null)
     }
 
     /// The values of a rule's request. If a branch sees other ones, as its own variables or in a called instance,

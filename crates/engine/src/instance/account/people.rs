@@ -40,9 +40,8 @@ pub(crate) struct Detour {
 /// An approver who was added to an earlier task of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct AddedApprover {
-    /// The person who had the work item last.
+    /// The person who had the work item last, or for whom a substitute had it.
     pub(crate) person: String,
-    pub(crate) substituted_from: Option<String>,
     pub(crate) added: Added,
     pub(crate) has_veto: bool,
     pub(crate) part: VotePart,
@@ -288,10 +287,10 @@ impl Instance {
             }
             _ => None,
         };
+        let site = (self.activities[&id].branch, self.activities[&id].element);
         let approver = AddedApprover {
             approved_at,
-            person: own.person()?.to_owned(),
-            substituted_from: own.substituted_from.clone(),
+            person: self.cover_of(site, own).map(|it| it.1).or(own.person())?.to_owned(),
             added,
             has_veto: own.has_veto,
             part: unit.part,
@@ -301,7 +300,6 @@ impl Instance {
             is_of_step_before: false,
             until: self.revision,
         };
-        let open = &self.activities[&id];
-        Some(((open.branch, open.element), approver))
+        Some((site, approver))
     }
 }

@@ -27,6 +27,12 @@ impl Account {
             seldom.asked_again =
                 seldom.asked_again.iter().filter_map(|it| new.element(*it)).collect();
             seldom.people.renumber(new);
+            seldom
+                .early_joins
+                .retain(|_, it| new.element(it.element).map(|to| it.element = to).is_some());
+            seldom
+                .covers
+                .retain_mut(|it| new.element(it.site.1).map(|to| it.site.1 = to).is_some());
             // They were judged by the rules of the old version, like the votes.
             seldom.lost_places.clear();
             seldom.request.renumber(new);

@@ -1,0 +1,108 @@
+//! A value that changes in a call or behind it meets the guards and rules that a first call with it would meet.
+
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const PAY: &str = "job pay pays=true -> e\nend e";
+const ABOVE: &str =
+    "xor x -> f [= amount > 1000], e default\nuser f who=cfo +guarded=amount -> e\nend e";
+
+/// A call `c` with these input and output mappings, each a source and its target.
+fn call(inputs: &[(&str, &str)], outputs: &[(&str, &str)]) -> String {
+    let tags = |tag: &str, all: &[(&str, &str)]| {
+        String::from_iter(
+            all.iter()
+                .map(|(from, to)| format!("<zeebe:{tag} source=\"= {from}\" target=\"{to}\"/>")),
+        )
+    };
+    format!(
+        "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\" \
+        propagateAllChildVariables=\"false\" propagateAllParentVariables=\"false\"/><zeebe:ioMapping>{}{}\
+        </zeebe:ioMapping></extensionElements></callActivity>",
+        tags("input", inputs),
+        tags("output", outputs)
+    )
+}
+
+fn started(caller: &str, called: &str, values: &str) -> Family {
+    let mut family = Family::of(caller, called);
+    family.members[0].may_stop = true;
+    family.caller(&format!("start by=ines {values}"));
+    family
+}
+
+#[test]
+fn a_computed_input_follows_a_source_that_is_mapped_back() {
+    let called = format!("start s -> m\nuser m who=max +guarded=amount -> x\n{ABOVE}");
+    let called = called.replace("amount > 1000", "level = 2");
+    for name in ["amount", "price"] {
+        let level = format!("if {name} &gt; 1000 then 2 else 1");
+        let call = call(&[(name, "amount"), (&level, "level")], &[("amount", name)]);
+        for (amount, wanted) in [(50, "pay"), (5000, "c")] {
+            let caller = format!("start s -> c\n{call}\nflow c -> pay\n{PAY}");
+            let mut family = started(&caller, &called, &format!("${name}=5"));
+            family.child(&format!("complete m user=max $amount={amount}"));
+            assert_eq!(family.state(), wanted);
+            if wanted == "c" {
+                family.child("complete m user=max; complete f user=cfo");
+                assert_eq!(family.state(), "pay");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_call_that_has_thrown_instead_of_asking_is_made_again_for_another_value() {
+    for thrown in ["error=SMALL", "escalation=SMALL"] {
+        let caller = format!(
+            "start s -> c\nCALL\nflow c -> b\nboundary t on=c {thrown} -> b\nuser b who=bob -> pay\n{PAY}"
+        );
+        let called = format!("start s -> x\n{ABOVE} outcome=ok\nend small outcome=small {thrown}");
+        for (change, wanted) in [("", "pay"), ("$amount=5000", "c")] {
+            let mut family = Family::start(&caller, &called.replace("e default", "small default"));
+            family.caller(&format!("complete b user=bob {change}"));
+            assert_eq!(family.state(), wanted);
+        }
+    }
+}
+
+#[test]
+fn no_command_lowers_a_copy_past_the_guard_of_a_call() {
+    let caller =
+        format!("start s -> c\n{}\nflow c -> pay\n{PAY}", call(&[("amount", "amount")], &[]));
+    let called = format!("start s -> m\nuser m who=max -> x\n{ABOVE}");
+    for lowered in ["complete m user=max; return f user=cfo to=m $amount=5", "set $amount=5"] {
+        let mut family = started(&caller, &called, "$amount=5000");
+        family.child(&format!("{lowered}; complete m user=max"));
+        says(&family.state(), "amount was approved with another value");
+    }
+}
+
+#[test]
+fn a_change_of_what_the_rule_of_a_called_process_reads_calls_it_again() {
+    let called = "rule id=cfo kind=approval when==~amount~>~1000 people=cfo
+        start s -> m\nuser m who=max -> e\nend e";
+    let caller = format!("start s -> c\nCALL\nflow c -> b\nuser b who=bob -> pay\n{PAY}");
+    for (change, wanted) in [("$note=1", "pay"), ("$amount=9000", "c")] {
+        let mut family = Family::start(&caller, called);
+        family.child("complete m user=max");
+        family.caller(&format!("complete b user=bob {change}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn the_rule_of_a_caller_follows_a_value_under_another_name() {
+    let caller = format!(
+        "rule id=cfo kind=approval when==~price~>~1000 people=cfo\nstart s -> c\n{}\nflow c -> pay\n{PAY}",
+        call(&[("price", "amount")], &[("amount", "price")])
+    );
+    let called = "start s -> f\nuser f who=cfo -> m\nuser m who=max -> e\nend e";
+    for (change, is_broken) in [("", false), ("$amount=90000", true)] {
+        let mut family = started(&caller, called, "$price=90000");
+        family.child(&format!("complete f user=cfo $amount=2000; complete m user=max {change}"));
+        let mut incidents = family.members[0].instance.incidents().values();
+        assert_eq!(incidents.any(|it| it.code == engine::IncidentCode::RuleBroken), is_broken);
+        assert_eq!(family.state(), "pay");
+    }
+}

@@ -1,0 +1,116 @@
+//! A refusal is not lost because an event has started its branch, or because that has joined early.
+
+use crate::one_account::Family;
+use crate::owed_people::{after, says};
+
+const PAY: &str = "job pay pays=true -> e\nend e outcome=ok";
+const LATE: &str = "start by=ines $amount=100; wait 3600000";
+
+/// Ann decides at `a`. When she is late, Dora is asked too.
+fn late(behind_ann: &str, dora: &str) -> String {
+    format!(
+        "user a who=ann -> {behind_ann}\nboundary t on=a duration=PT1H keep -> d\nuser d who=dora {dora}"
+    )
+}
+
+/// Where the caller is after these commands. The last check may stop it.
+fn ends(process: &str, acts: &str) -> String {
+    let mut family = Family::of(process, "start s -> e\nend e");
+    family.members[0].may_stop = true;
+    family.caller(&format!("{LATE}; {acts}"));
+    family.state()
+}
+
+#[test]
+fn whoever_can_end_the_flow_can_refuse_the_request() {
+    let inside = |end: &str, event: &str| {
+        let tasks = late("pe", "-> out");
+        format!(
+            "start s -> p\nsub p -> pay {{\nstart ps -> a\n{tasks}\nend pe outcome=x\n\
+             end out outcome=y {end}\n}}\n{event}\n{PAY}"
+        )
+    };
+    let flag = "eval k do==true result=decided -> side\nend side outcome=side\n\
+                boundary c on=a condition==decided=true -> pay";
+    for process in [
+        inside("terminate", ""),
+        inside("error=DONE", "boundary b on=p error=DONE -> pay"),
+        inside("escalation=DONE", "boundary b on=p escalation=DONE -> pay"),
+        format!("start s -> a\n{}\n{flag}\n{PAY}", late("pay", "-> k")),
+    ] {
+        assert_eq!(ends(&process, "complete d user=dora"), "pay", "{process}");
+        assert_eq!(
+            ends(&process, "complete d user=dora decision=reject"),
+            "rejected d",
+            "{process}"
+        );
+    }
+}
+
+#[test]
+fn a_guard_beside_the_flow_can_refuse_the_request() {
+    let tasks = late("e", "+guarded=amount -> side");
+    let process = format!("start s -> a\n{tasks}\nend side outcome=side\nend e outcome=ok");
+    assert_eq!(ends(&process, "complete d user=dora decision=reject"), "rejected d");
+}
+
+#[test]
+fn any_other_reject_beside_the_flow_stops_only_payments() {
+    let process = format!("start s -> a\n{}\nend side outcome=side\n{PAY}", late("pay", "-> side"));
+    let acts = "complete d user=dora decision=reject; complete a user=ann";
+    says(&ends(&process, acts), "the refusal of dora at d stands");
+    assert_eq!(ends(&process.replace("pays=true", ""), acts), "pay");
+    assert_eq!(ends(&process, "complete d user=dora; complete a user=ann"), "pay");
+}
+
+#[test]
+fn it_stops_the_payments_of_a_caller_too() {
+    let to_end = "xor side -> no [= decision = \"reject\"], e default\nend no outcome=no rejected";
+    for side in ["end side outcome=side", to_end] {
+        let called = format!("start s -> a\n{}\n{side}\nend e outcome=ok", late("e", "-> side"));
+        for (word, wanted) in [("approve", "pay"), ("reject", "the refusal at c stands")] {
+            let mut family =
+                Family::start(&format!("start s -> c\nCALL\nflow c -> pay\n{PAY}"), &called);
+            family.members[0].may_stop = true;
+            family.child(&format!(
+                "wait 3600000; complete d user=dora decision={word}; complete a user=ann"
+            ));
+            says(&family.state(), wanted);
+        }
+    }
+}
+
+const READS: &str =
+    "xor x -> no [= decision = \"reject\"], k default\nend no outcome=no rejected terminate";
+
+#[test]
+fn a_join_takes_the_decision_of_a_side_branch() {
+    for rules in ["", "+onReject=line"] {
+        let tasks = late("j", &format!("{rules} -> j"));
+        let process = format!("start s -> a\n{tasks}\nor j -> x\n{READS}\nend k outcome=ok");
+        for (word, wanted) in [("reject", "rejected no"), ("approve", "completed ok")] {
+            let dora = format!("complete d user=dora decision={word}");
+            assert_eq!(ends(&process, &format!("{dora}; complete a user=ann")), wanted);
+            assert_eq!(ends(&process, &format!("complete a user=ann; {dora}")), wanted);
+        }
+    }
+}
+
+#[test]
+fn a_join_of_some_branches_takes_the_decisions_of_these() {
+    let process = format!(
+        "start s -> f\nand f -> a, b, c\nuser a who=ann +onReject=line -> j\nuser b who=bob +onReject=line -> j
+        user c who=cy +onReject=line -> k\nand j -> x\n{READS}\nand k -> e\nend e outcome=ok"
+    );
+    for (acts, wanted) in [
+        ("complete a user=ann decision=reject; complete b user=bob", "Rejected no"),
+        ("complete a user=ann; complete b user=bob decision=reject", "Rejected no"),
+        ("complete b user=bob decision=reject; complete a user=ann", "Rejected no"),
+        (
+            "complete c user=cy decision=reject; complete a user=ann; complete b user=bob",
+            "Completed ok",
+        ),
+    ] {
+        says(&after(&process, &format!("start; {acts}")), wanted);
+    }
+}
