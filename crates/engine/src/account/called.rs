@@ -15,8 +15,7 @@ use super::refusals::Read;
 use super::shared_lines::has_fallen_through;
 use super::trail::{Trail, is_told_apart};
 use super::{
-    Entry, Point, calls, can_reach, choices, copies, handed_in, refusals, refused_ends, rests, way,
-    words,
+    Entry, Point, calls, can_reach, copies, handed_in, refusals, refused_ends, rests, way, words,
 };
 use crate::back::Spot;
 use crate::command::{Command, Variables};
@@ -368,7 +367,7 @@ fn overwritten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let is_handed_alike = |there: &Ctx<'_>, name: &str| {
         let now = handed_in::given(ctx, (spot.branch, visit.element), Variables::new());
         let mut handed = calls::handed(ctx.model, visit.element, name);
-        handed.retain(|it| choices::is_guarded(there, it));
+        handed.retain(|it| calls::is_guarded_or_ruled(there, it));
         let own = |it: &str| there.state().variable(Instance::ROOT_BRANCH, it);
         !handed.is_empty() && handed.iter().all(|it| own(it).is_some() && own(it) == now.get(&**it))
     };
@@ -394,6 +393,8 @@ fn not_handed_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let ElementKind::CallActivity(call) = &source.kind else { return None };
     let broken_off = state.account().broken_off(visit);
     let has_results = broken_off.is_none_or(|it| it.is_by_error);
+    // An error brings variables, but no output mapping runs.
+    let is_mapped_back = broken_off.is_none() || (has_results && takes_all(source, call));
     let mut opened_at = state.account().opening(visit.element)?.at;
     if computed::is_run(state, spot.branch, visit.element) {
         opened_at = opened_at.min(visit.gave);
@@ -414,7 +415,7 @@ fn not_handed_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let children = visit.called.iter().copied().chain(broken_off.map(|it| it.child));
     let differing = |there: &Ctx<'_>| {
         let mut changed = changed_under_guard(there);
-        changed.retain(|it| !(has_results && comes_back(ctx, spot, call, it)));
+        changed.retain(|it| !(is_mapped_back && comes_back(ctx, spot, call, it)));
         let differs = |(name, value): &(&Arc<str>, &Value)| {
             let names = calls::handed(ctx.model, visit.element, name);
             let mut changed = changed.iter().filter(|it| names.iter().any(|name| **name == ***it));
@@ -447,7 +448,7 @@ fn changed_under_guard(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
             || (has_completed
                 && it.was_set()
                 && is_entered(&it.name)
-                && choices::is_guarded(ctx, &it.name))
+                && calls::is_guarded_or_ruled(ctx, &it.name))
     });
     changed.into_iter().map(|it| it.name).collect()
 }

@@ -19,7 +19,7 @@ use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::compensation::has_own_handler;
 use crate::event::DebtKind;
-use crate::instance::{Activity, Instance};
+use crate::instance::{Activity, Instance, Visit};
 use crate::key::LocalId;
 use crate::library::Pick;
 use crate::model::Model;
@@ -92,8 +92,7 @@ fn is_any_guarded(
         return false;
     };
     let names: BTreeSet<String> = names.iter().flat_map(|it| model.made_of(it)).collect();
-    let mut of_rules = model.rule_conditions.values().flat_map(|it| it.names());
-    if of_rules.any(|it| names.contains(&**it)) {
+    if names.iter().any(|it| is_read_by_rule(&model, it)) {
         return true;
     }
     let all = (0u32..).map(ElementIndex).zip(&model.definition().elements);
@@ -117,6 +116,16 @@ fn is_any_guarded(
         }),
         _ => false,
     })
+}
+
+fn is_read_by_rule(model: &Model, name: &str) -> bool {
+    model.rule_conditions.values().any(|it| it.names().contains(name))
+}
+
+/// True if a called instance guards a variable, or has a rule that reads it.
+pub(super) fn is_guarded_or_ruled(ctx: &Ctx<'_>, name: &str) -> bool {
+    super::choices::is_guarded(ctx, name)
+        || ctx.model.made_of(name).iter().any(|it| is_read_by_rule(ctx.model, it))
 }
 
 /// The newest version of the process that a call names, or would name now.
@@ -156,7 +165,9 @@ fn is_named_from(ctx: &Ctx<'_>, model: &Model, name: &str, depth: usize) -> bool
             handed(model, call, name).iter().any(|it| is_named_from(ctx, &called, it, depth - 1))
         })
     };
-    model.used_names().contains(name) || (depth > 0 && all.any(is_named_there))
+    model.used_names().contains(name)
+        || is_read_by_rule(model, name)
+        || (depth > 0 && all.any(is_named_there))
 }
 
 /// True if the work of an element reaches outside of the family. That of a call does if the called
@@ -228,8 +239,8 @@ pub(super) fn process_guards(ctx: &Ctx<'_>, key: &str, name: &str) -> bool {
 }
 
 /// True if a call hands a variable back that is made of what its process guards.
-pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
-    let source = ctx.element(call);
+pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    let (call, source) = (visit.element, ctx.element(visit.element));
     let (ElementKind::CallActivity(rules), Some(called)) =
         (&source.kind, ctx.state().account().called(call))
     else {
@@ -238,12 +249,10 @@ pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, call: ElementIndex, name: &str) 
     let outputs = rules.outputs.iter().chain(&source.extras().outputs);
     let own = outputs.filter(|it| it.target.first().is_some_and(|it| it == name));
     let read = own.flat_map(|it| ctx.model.read_by_mappings(std::slice::from_ref(it)));
-    is_any_guarded(
-        ctx,
-        called,
-        (read.map(ToString::to_string).collect(), false),
-        &mut BTreeSet::new(),
-    )
+    let is_own = called::takes_all(source, rules)
+        && ctx.state().account().was_changed(name, visit.gave, visit.left);
+    let names = read.map(ToString::to_string).chain(is_own.then(|| name.to_owned()));
+    is_any_guarded(ctx, called, (names.collect(), false), &mut BTreeSet::new())
 }
 
 /// True if a variable counts for a call even while it has no value: it is a field of either start, or the called

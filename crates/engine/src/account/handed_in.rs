@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, Repeat, Text};
 
 use super::rests::Changed;
-use super::{called, calls, choices, rests};
+use super::{called, calls, rests};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
@@ -26,7 +26,7 @@ pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
         if old.is_empty() {
             return false;
         }
-        let is_guarded = choices::is_guarded(ctx, &change.name);
+        let is_guarded = calls::is_guarded_or_ruled(ctx, &change.name);
         let other = |text: &Text| {
             let Text::Expression(it) = text else { return None };
             other_value(caller, open, it, &old)
@@ -40,7 +40,7 @@ pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
         let [then, now] =
             [old, Variables::new()].map(|it| given(caller, (open.branch, open.element), it));
         let counts = |name: &str| {
-            (is_guarded || choices::is_guarded(ctx, name)) && calls::is_named_in(ctx, name)
+            (is_guarded || calls::is_guarded_or_ruled(ctx, name)) && calls::is_named_in(ctx, name)
         };
         // A result that can't be computed for the new value counts as different.
         let has_old_result = then.iter().any(|(name, old)| {
@@ -64,12 +64,12 @@ pub(super) fn handed_back(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
         let (own, handed) = (there.state(), calls::handed(ctx.model, node, name));
         let is_entered = !calls::computes(ctx, ctx.model, node, name)
             || handed.iter().any(|it| own.was_set_by_person(it));
-        let is_guarded = handed.iter().any(|it| choices::is_guarded(there, it));
+        let is_guarded = handed.iter().any(|it| calls::is_guarded_or_ruled(there, it));
         let now = given(ctx, (branch, node), Variables::new());
         let is_old_result = |it: &String| {
             !own.has_changed_since_start(it)
                 && own.variable(Instance::ROOT_BRANCH, it) != now.get(&**it)
-                && (is_guarded || choices::is_guarded(there, it))
+                && (is_guarded || calls::is_guarded_or_ruled(there, it))
                 && calls::is_named_in(there, it)
         };
         let calls_other_guards = || {

@@ -353,7 +353,7 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
         let is_of_others = is_later(it) || is_at(state, branch, node);
         let was_there = it.was_set() || (is_of_others && calls::expects(ctx, node, &it.name));
         (was_there && concerns(it))
-            || (is_later(it) && calls::hands_back_guarded(ctx, node, &it.name))
+            || (is_later(it) && calls::hands_back_guarded(ctx, visit, &it.name))
     });
     // A new call must not come before the news that this one was refused.
     if !changed.is_empty() && is_at(state, branch, node) && called::is_failing(ctx, branch) {

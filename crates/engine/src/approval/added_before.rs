@@ -20,7 +20,15 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
     let state = ctx.state();
     let moved = state.branch(branch).readmission.as_ref();
     let keeps_people = moved.is_some_and(|it| it.vote.is_some());
-    let is_within = |inner, outer| state.branches_around(inner).any(|it| it == outer);
+    // Each round of a repeated task has new runs.
+    let holder = |branch: LocalId| {
+        let region = state.region(state.branch(branch).region);
+        region
+            .parent
+            .filter(|_| region.activity.is_some() && region.element == Some(node))
+            .unwrap_or(branch)
+    };
+    let is_within = |inner, outer| state.branches_around(inner).any(|it| it == holder(outer));
     let stays = |(then, it): &(LocalId, &AddedApprover)| {
         let is_same_round = || {
             (is_within(branch, *then) || is_within(*then, branch))

@@ -35,14 +35,14 @@ fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
     objectors
 }
 
-/// True if the last word in the place of a work item is a refusal: of its person or of a substitute, and in whatever
+/// True if the last word in the place of a work item is a refusal: whoever had it, and in whatever
 /// round. Other runs do not count.
 pub(super) fn was_refused_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> bool {
     let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
     let Some((_, found)) = state.item(item) else { return false };
     let own = [found.person(), found.meant_for()].into_iter().flatten();
-    let substitutes = |absent| state.substitutes_of((open.branch, open.element), absent);
-    let people = BTreeSet::from_iter(own.clone().chain(own.flat_map(substitutes)));
+    let others = |person| state.others_in_place_of((open.branch, open.element), person);
+    let people = BTreeSet::from_iter(own.clone().chain(own.flat_map(others)));
     let is_on_path = |it: &Transition| {
         let path = state.branch(open.branch).path.iter();
         path.flat_map(|visit| &visit.decided).any(|other| other.revision == it.revision)

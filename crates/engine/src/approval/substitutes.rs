@@ -19,9 +19,11 @@ type Site = (LocalId, ElementIndex);
 /// The person whose work item a substitute has, if that one would not get it now.
 fn no_longer_covered(ctx: &Ctx<'_>, site: Site, task: &Task, item: LocalId) -> Option<String> {
     let (substitute, absent) = ctx.state().cover_of(site, &task.items[&item])?;
-    let seat = Opening::of(site.1, task, item).seat(ctx, absent).unwrap_or_default();
-    let mut holders = seat.assignee.iter().chain(&seat.candidate_users);
-    holders.all(|it| it != substitute).then(|| absent.to_owned())
+    let (directory, definition) = (ctx.library.directory(), &ctx.state().definition().key);
+    let now = directory
+        .substitute_of(absent, definition, ctx.now)
+        .filter(|_| directory.is_active(absent));
+    now.is_none_or(|it| it.user != substitute).then(|| absent.to_owned())
 }
 
 /// True if a work item of an open task is with a former substitute.

@@ -7,8 +7,8 @@ use bpmn::{ElementIndex, ElementKind, Trigger};
 
 use super::target::Spot;
 use super::{
-    earlier_people, effects, event_branches, leave, rules_of, straight_back, take_back_results,
-    tied_branches, undo,
+    earlier_people, effects, event_branches, leave, passed_joins, rules_of, straight_back,
+    take_back_results, tied_branches, undo,
 };
 use crate::account::recount::Retry;
 use crate::account::{self, Entry, Point, refusals, rests};
@@ -78,7 +78,14 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
     let state = ctx.state();
     let began = state.revision() - ctx.events().len() as u64;
     if ctx.is_by_person && !may_repeat(ctx, &entry, to) && gone_out(ctx, to).is_some() {
-        let why = "what was decided there rests on it, and work has gone out since, or a call that sends some has started; a return to that node lets it change, and does that work again";
+        let why = match event_branches::lost_say(ctx, to) {
+            Some(_) => {
+                "what was decided there rests on it, and asking again would undo a task that an event has led to; a return to that node lets it change"
+            }
+            None => {
+                "what was decided there rests on it, and work has gone out since, or a call that sends some has started; a return to that node lets it change, and does that work again"
+            }
+        };
         let new = entry.names.iter().filter(|name| state.changed_at(name) > began);
         let fields: Vec<_> = new.map(|name| (name.clone(), why)).collect();
         if !fields.is_empty() {
@@ -105,10 +112,12 @@ fn all_gone_out(ctx: &Ctx<'_>, from: Spot) -> impl Iterator<Item = ElementIndex>
     sent.chain(received(ctx, from))
 }
 
-/// The element of a visit, if it has waited for an event. That would not come again.
+/// The element of a visit, if it has waited for an event, or a node that an event has led to since. That would not come
+/// again.
 fn received(ctx: &Ctx<'_>, at: Spot) -> Option<ElementIndex> {
     let element = at.visit(ctx.state()).element;
-    account::elsewhere::waits_for_event(ctx, Point::In(element)).then_some(element)
+    let own = account::elsewhere::waits_for_event(ctx, Point::In(element)).then_some(element);
+    own.or_else(|| event_branches::lost_say(ctx, at))
 }
 
 /// An element whose work has gone out since the oldest node that is to be asked again, and can't be undone.
@@ -234,6 +243,7 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
         && branch.path.last().is_some_and(is_open)
         && !branch.path[to.index + 1..].iter().any(|it| merge::lets_first_pass(ctx, it.element))
         && !undo::undoes(ctx, to)
+        && event_branches::lost_say(ctx, to).is_none()
         && !account::interrupted::left_behind::was_left_by_event(ctx, to)
         && !take_back_results::skips_itself(ctx, to.branch, to.visit(ctx.state()).element)
         && !(turns && gone_out(ctx, to).is_some())
@@ -329,8 +339,10 @@ pub(crate) fn target(state: &Instance, mut spot: Spot) -> Option<Spot> {
         let is_run = repetition::loop_of(state, spot.branch)
             .is_some_and(|(_, it)| Some(it) == region.element)
             && region.activity.is_some();
-        let is_over =
-            !region.open || matches!(branch.at, Place::Merged(_)) || !region.passed.is_empty();
+        let is_over = !region.open
+            || matches!(branch.at, Place::Merged(_))
+            || !region.passed.is_empty()
+            || passed_joins::would_part(state, spot);
         let Some(parent) = region.parent.filter(|_| is_over || is_run) else { return Some(spot) };
         let index =
             state.branch(parent).path.iter().rposition(|it| it.region == Some(branch.region))?;

@@ -3,12 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, ElementKind, Trigger};
 
 use super::target::Spot;
 use super::{leave, set_aside, undo};
+use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::instance::{Instance, Place};
+use crate::is_refusal;
 use crate::key::LocalId;
 
 /// The reason that a called instance gets if it ends because the activity whose event called it was
@@ -51,6 +53,32 @@ pub(super) fn with(state: &Instance, mut visits: Vec<Spot>) -> Vec<Spot> {
         }
     }
     visits
+}
+
+/// A node on such a branch whose say would be lost by going back to a visit: it has objected, or it speaks for the
+/// request behind a message or a signal, which nobody sends again.
+pub(super) fn lost_say(ctx: &Ctx<'_>, to: Spot) -> Option<ElementIndex> {
+    let state = ctx.state();
+    state.branches().values().find(|it| it.beside.is_some())?;
+    let undone = leave::visits_from(state, to.branch, to.index);
+    let own = undone.len();
+    let comes_from_outside = |branch: LocalId| {
+        let firsts = state
+            .branches_around(branch)
+            .map(|it| state.branch(it))
+            .filter(|it| it.beside.is_some());
+        firsts.filter_map(|it| it.path.first()).any(|it| {
+            matches!(&ctx.element(it.element).kind, ElementKind::BoundaryEvent { catch, .. }
+                if catch.triggers.iter().any(|it| matches!(it, Trigger::Message { .. } | Trigger::Signal { .. })))
+        })
+    };
+    let is_lost = |spot: &Spot| {
+        let visit = spot.visit(state);
+        let word = visit.done.as_ref().and_then(|it| it.decision.as_deref());
+        word.is_some_and(|it| is_refusal(it) || weight::of(ctx, visit.element, it) != Weight::Plain)
+            || (ctx.model.is_decisive_beside(visit.element) && comes_from_outside(spot.branch))
+    };
+    with(state, undone).into_iter().skip(own).find(is_lost).map(|it| it.visit(state).element)
 }
 
 /// Ends branches whose activities were undone.

@@ -58,7 +58,15 @@ fn since(ctx: &Ctx<'_>, spot: Spot, reading_counts: bool) -> Option<String> {
     let passed = passed.or_else(|| moved_away(ctx, spot, &visits));
     let joined = || joined(ctx, spot, next);
     let happened = || began_beside(ctx, &visits);
-    passed.or_else(joined).or_else(happened).or_else(|| worked_beside(ctx, spot, reading_counts))
+    let parts = || {
+        let why = "its branch has joined another since";
+        passed_joins::would_part(state, spot).then(|| why.to_owned())
+    };
+    let found = passed.or_else(joined).or_else(parts).or_else(happened);
+    found.or_else(|| worked_beside(ctx, spot, reading_counts)).or_else(|| {
+        let node = event_branches::lost_say(ctx, spot)?;
+        Some(format!("that would undo {}, which an event has led to", ctx.element(node).id))
+    })
 }
 
 /// A move among later visits to a node that the flow may not come to again.

@@ -42,6 +42,22 @@ pub(super) fn has_joined_since(model: &Model, state: &Instance, from: Spot) -> b
     later.any(|index| others_began(model, state, Spot { index, ..from }).is_some())
 }
 
+/// True if going back to a visit would undo only one side of a join that some branches of open forks have passed.
+pub(super) fn would_part(state: &Instance, to: Spot) -> bool {
+    let mut joins = state.early_joins().filter(|it| state.branch(it.0).beside.is_none()).peekable();
+    if joins.peek().is_none() {
+        return false;
+    }
+    let undone = leave::visits_from(state, to.branch, to.index);
+    joins.any(|(other, (branch, index))| {
+        let region = Some(state.branch(other).region);
+        let undoes_other =
+            other == to.branch || undone.iter().any(|it| it.visit(state).region == region);
+        let join = Spot { branch, index };
+        undoes_other != undone.contains(&join) && join != to
+    })
+}
+
 /// The visit on the path of `own` whose event began another branch, or the branch that it comes from.
 fn host_on(state: &Instance, other: LocalId, own: LocalId) -> Option<usize> {
     // Each of these branches is older than the one before, so this ends.

@@ -284,7 +284,8 @@ impl<'a> Walk<'a> {
             let spot = Spot { branch, index };
             let element = spot.visit(state).element;
             let why = |kept: usize| {
-                barred.cloned().or_else(|| (kept >= parts_from).then_some(Refusal::BeforeJoin))
+                let parts = || kept >= parts_from || passed_joins::would_part(state, spot);
+                barred.cloned().or_else(|| parts().then_some(Refusal::BeforeJoin))
             };
             if self.seen.insert(element) {
                 let is_around = holds && index + 1 == end;

@@ -100,16 +100,28 @@ impl Instance {
     /// The last decisions of a branch itself, and of those that have joined it since.
     fn said_on_path(&self, branch: LocalId, end: usize) -> Vec<&Done> {
         let (mut found, mut todo, mut next) = (Vec::new(), Vec::new(), Some((branch, end)));
-        while let Some((branch, end)) = next {
-            for (index, visit) in self.branch(branch).path.iter().enumerate().take(end).rev() {
-                let said = self.said_at(visit);
-                if !said.is_empty() {
-                    found = if found.is_empty() { said } else { [found, said].concat() };
-                    break;
+        while let Some((own, end)) = next {
+            let mut visits = self.branch(own).path.iter().enumerate().take(end).rev();
+            let last = visits.find_map(|(index, it)| {
+                Some((index, self.said_at(it))).filter(|it| !it.1.is_empty())
+            });
+            let since = last.as_ref().map_or(0, |it| it.0);
+            let joined =
+                self.early_joins().filter(|it| it.1.0 == own && (since..end).contains(&it.1.1));
+            todo.extend(joined.map(|it| (it.0, usize::MAX)));
+            let region = self.branch(own).region;
+            match last {
+                Some((_, said)) if found.is_empty() => found = said,
+                Some((_, said)) => found.extend(said),
+                // One that has come from an inner fork brings what was decided before that.
+                None if self.branches_around(branch).all(|it| self.branch(it).region != region) => {
+                    todo.extend(
+                        self.region(region).parent.map(|it| (it, self.passed_before(region))),
+                    );
                 }
-                todo.extend(self.joined_early(branch, index));
+                None => {}
             }
-            next = todo.pop().map(|it| (it, usize::MAX));
+            next = todo.pop();
         }
         found
     }

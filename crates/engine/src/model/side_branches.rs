@@ -12,7 +12,12 @@ use crate::account::{Point, has_effect, reach_until};
 impl Model {
     /// True if a reject at a task or call refuses the request.
     pub(crate) fn speaks_for_request(&self, node: ElementIndex) -> bool {
-        self.is_main(node) || self.decisive.contains(&node)
+        self.is_main(node) || self.is_decisive_beside(node)
+    }
+
+    /// True for those of them that lie beside the flow.
+    pub(crate) fn is_decisive_beside(&self, node: ElementIndex) -> bool {
+        self.decisive.contains(&node)
     }
 
     /// Those beside the flow that guard a value, or whose token can act on it. A refused branch ends before any work that goes out.

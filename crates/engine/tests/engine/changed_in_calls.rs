@@ -80,8 +80,7 @@ fn no_command_lowers_a_copy_past_the_guard_of_a_call() {
 
 #[test]
 fn a_change_of_what_the_rule_of_a_called_process_reads_calls_it_again() {
-    let called = "rule id=cfo kind=approval when==~amount~>~1000 people=cfo
-        start s -> m\nuser m who=max -> e\nend e";
+    let called = &format!("{RULE}\nstart s -> m\nuser m who=max -> e\nend e");
     let caller = format!("start s -> c\nCALL\nflow c -> b\nuser b who=bob -> pay\n{PAY}");
     for (change, wanted) in [("$note=1", "pay"), ("$amount=9000", "c")] {
         let mut family = Family::start(&caller, called);
@@ -105,4 +104,43 @@ fn the_rule_of_a_caller_follows_a_value_under_another_name() {
         assert_eq!(incidents.any(|it| it.code == engine::IncidentCode::RuleBroken), is_broken);
         assert_eq!(family.state(), "pay");
     }
+}
+
+const RULE: &str = "rule id=cfo kind=approval when==~amount~>~1000 people=cfo";
+
+#[test]
+fn an_error_end_does_not_drop_the_value_that_its_guard_has_approved() {
+    let call = call(&[("amount", "amount")], &[("amount", "amount")]);
+    let caller =
+        format!("start s -> c\n{call}\nflow c -> pay\nboundary t on=c error=X -> pay\n{PAY}");
+    let called = "start s -> f\nuser f who=cfo +guarded=amount -> e\nend e error=X";
+    for (change, wanted) in [("", "pay"), ("$amount=6000", "approved with another value")] {
+        let mut family = started(&format!("{RULE}\n{caller}"), called, "$amount=90000");
+        family.child(&format!("complete f user=cfo {change}"));
+        says(&family.state(), wanted);
+        assert_eq!(family.members[0].instance.incidents().is_empty(), change.is_empty());
+    }
+}
+
+#[test]
+fn a_value_that_was_entered_in_a_call_is_guarded_behind_it() {
+    let call = r#"<callActivity id="c" calledElement="child"><extensionElements><camunda:out variables="all"/></extensionElements></callActivity>"#;
+    let caller = format!("start s -> c\n{call}\nflow c -> b\nuser b who=bob -> pay\n{PAY}");
+    for (change, wanted) in [("$note=2", "pay"), ("$amount=90000", "c")] {
+        let called = "start s -> f\nuser f who=cfo +guarded=amount -> e\nend e";
+        let mut family = started(&caller, called, "");
+        family.child("complete f user=cfo $amount=6000 $note=1");
+        family.caller(&format!("complete b user=bob {change}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_lowered_copy_does_not_get_past_the_rule_of_a_called_process() {
+    let caller =
+        format!("start s -> c\n{}\nflow c -> pay\n{PAY}", call(&[("amount", "amount")], &[]));
+    let called = format!("{RULE}\nstart s -> m\nuser m who=max -> e\nend e");
+    let mut family = started(&caller, &called, "$amount=90000");
+    family.child("complete m user=max $amount=100");
+    says(&family.state(), "approved with another value");
 }

@@ -505,3 +505,46 @@ fn nobody_removes_their_added_approver_after_a_reject_of_an_earlier_round() {
     says(&before_carl(rules, &format!("{acts} user=ann")), "! SIGN_NOT_REMOVABLE");
     says(&before_carl(rules, &format!("{acts} user=root groups=admin")), "WAIVED");
 }
+
+#[test]
+fn nor_once_the_place_has_changed_hands() {
+    let rules = "who=ann,bob +mode=vote +passAt=2";
+    for (word, wanted) in [("reject", "! SIGN_NOT_REMOVABLE"), ("approve", "= a")] {
+        let acts = format!(
+            "add a user=ann who=xan; complete a user=xan decision={word}; complete a user=ann; \
+             complete a user=bob; return c user=carl to=a; transfer a user=xan to=uma; \
+             transfer a user=uma to=vic; remove a who=vic user=ann"
+        );
+        says(&before_carl(rules, &acts), wanted);
+    }
+}
+
+#[test]
+fn somebody_added_in_a_temporary_step_is_not_outvoted_later() {
+    let process = "start s -> z\nuser z who=zed -> a\nuser a who=ann,bob +mode=vote +passAt=1 +guarded=amount -> c
+        user c who=carl -> e\nend e";
+    let acts = "start $amount=1; insert before=a user=zed who=tim; complete z user=zed; add a user=tim who=uma; \
+                complete a user=uma; complete a user=tim; complete a user=ann; complete c user=carl $amount=9; \
+                complete a user=tim; complete a user=uma decision=reject";
+    says(&after(process, acts), "Rejected");
+}
+
+#[test]
+fn an_added_approver_stays_when_a_repeated_task_opens_again() {
+    let process = r#"start s -> a
+        <userTask id="a" quorate:assignee="= p"><multiInstanceLoopCharacteristics quorate:collection="= people" quorate:elementVariable="p"/></userTask>
+        flow a -> x
+        xor x -> a [= decision = "reject"], c default
+        user c who=carl -> e
+        end e"#;
+    for round in [
+        "complete a user=xan decision=reject",
+        "complete a user=xan; complete a user=ann; return c user=carl to=a",
+    ] {
+        let acts = format!(
+            "start $people=[\"ann\"]; add a user=ann who=xan; {round}; complete a user=ann"
+        );
+        says(&after(process, &acts), "= a");
+        says(&after(process, &format!("{acts}; complete a user=xan")), "= c");
+    }
+}

@@ -114,3 +114,59 @@ fn a_join_of_some_branches_takes_the_decisions_of_these() {
         says(&after(&process, &format!("start; {acts}")), wanted);
     }
 }
+
+#[test]
+fn going_back_by_one_person_does_not_undo_the_objection_of_another() {
+    let process = format!(
+        "start s -> a\n{}\nuser b who=bob -> j\nor j -> x\nuser fix who=ines -> a
+        xor x -> fix [= decision != \"approve\"], pay default\n{PAY}",
+        late("b", "+words=rework -> j").replace("who=ann", "who=ann +guarded=amount")
+    );
+    for (word, again, wanted) in [
+        ("reject", "retract a user=ann", "! RETRACT_NOT_POSSIBLE"),
+        ("rework", "retract a user=ann", "! RETRACT_NOT_POSSIBLE"),
+        ("rework", "complete b user=bob $amount=9", "an event has led to"),
+        ("approve", "retract a user=ann", "= a"),
+    ] {
+        let acts =
+            format!("{LATE}; complete d user=dora decision={word}; complete a user=ann; {again}");
+        says(&after(&process, &acts), wanted);
+    }
+}
+
+#[test]
+fn a_guard_behind_a_message_is_not_undone_by_a_change() {
+    let process = format!(
+        "start s -> a\nuser a who=ann +guarded=amount -> b\nuser b who=bob -> pay\n{PAY}
+        boundary t on=a message=flag key==~\"k\" keep -> d\nuser d who=dora +guarded=amount -> side\nend side outcome=side"
+    );
+    let acts = "start $amount=1; message t name=flag; complete d user=dora; complete a user=ann; \
+                complete b user=bob $amount=9";
+    says(&after(&process, acts), "! FIELD_NOT_ALLOWED");
+}
+
+/// One arm of the fork behind Ann joins Bob.
+const CROSSING: &str = "start s -> f\nand f -> a, b\nuser a who=ann +guarded=amount +words=rework -> g
+    and g -> c, j\nuser b who=bob -> j\nand j -> x\nxor x -> fix [= decision = \"rework\"], d default
+    user fix who=ines -> m\nuser d who=dora -> m\nxor m -> k\nuser c who=cy -> k\nand k -> e\nend e";
+
+#[test]
+fn a_branch_that_crosses_forks_brings_its_decision() {
+    says(
+        &after(CROSSING, "start; complete b user=bob; complete a user=ann decision=rework"),
+        "fix",
+    );
+}
+
+#[test]
+fn nobody_undoes_one_side_of_an_early_join() {
+    let joined = "start $amount=1; complete a user=ann; complete b user=bob";
+    for (act, wanted) in [
+        ("retract a user=ann", "! RETRACT_NOT_POSSIBLE"),
+        ("retract b user=bob", "! RETRACT_NOT_POSSIBLE"),
+        ("return d user=dora to=b", "! RETURN_TARGET_NOT_ALLOWED"),
+        ("complete c user=cy $amount=9", "= a, b"),
+    ] {
+        says(&after(CROSSING, &format!("{joined}; {act}")), wanted);
+    }
+}

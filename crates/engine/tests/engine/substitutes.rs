@@ -105,3 +105,9 @@ fn the_work_of_a_substitute_escalates_to_the_manager_of_the_absent_person() {
     let acts = "person sam leader=ann; person cfo leader=carl; wait 60000; complete a user=carl";
     says(&covered("who=cfo deadline=PT1M/escalate", acts), "= c");
 }
+
+#[test]
+fn a_substitute_who_adds_the_absent_person_still_has_a_turn() {
+    let acts = "add a user=sam who=cfo at=before; complete a user=cfo; complete a user=sam";
+    says(&covered("who=cfo", acts), "= c");
+}

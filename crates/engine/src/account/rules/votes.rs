@@ -82,7 +82,9 @@ impl Evidence {
             let casts = visit.decided.iter().filter_map(|it| cast(spot.branch, task, it));
             self.casts
                 .extend(casts.map(|it| Cast { is_of_another_run: is_apart(spot.branch), ..it }));
-            children.extend(visit.called.iter().map(|it| (*it, spot.branch)));
+            let broken_off = state.account().broken_off(visit).map(|it| it.child);
+            children
+                .extend(visit.called.iter().copied().chain(broken_off).map(|it| (it, spot.branch)));
         }
         for (id, open) in state.activities().having(Measure::Tasks) {
             let votes = state.votes_of(*id);

@@ -13,7 +13,8 @@ pub(super) struct Cover {
     pub(super) site: Site,
     substitute: String,
     absent: String,
-    /// True while the substitute has the work, or had it when the last task of the node ended.
+    /// True while the substitute has the work, or had it when the last task of the node ended. Never for an added
+    /// approver whose place has gone to another.
     holds: bool,
 }
 
@@ -34,8 +35,12 @@ impl Instance {
         found.map(|it| it.absent.as_str())
     }
 
-    /// All who have ever stood in for a person at a node.
-    pub(crate) fn substitutes_of(&self, site: Site, absent: &str) -> impl Iterator<Item = &str> {
+    /// All who have ever stood in for a person at a node, or have had the place of an added approver before them.
+    pub(crate) fn others_in_place_of(
+        &self,
+        site: Site,
+        absent: &str,
+    ) -> impl Iterator<Item = &str> {
         self.covers_at(site).filter(move |it| it.absent == absent).map(|it| it.substitute.as_str())
     }
 
@@ -76,6 +81,15 @@ impl Instance {
         let (old, mut new) = (old.clone(), WorkItem::of(Default::default()));
         new.assign(to);
         self.end_covers(site, |person| holders(&old).any(|it| it == person));
+        if let Some((from, to)) = old.added.as_ref().and(old.person()).zip(new.meant_for()) {
+            let earlier = self.others_in_place_of(site, from).chain([from]);
+            let had =
+                |it: &str| Cover { site, substitute: it.into(), absent: to.into(), holds: false };
+            let mut all = Vec::from_iter(earlier.map(had));
+            let covers = &mut self.account.seldom().covers;
+            all.retain(|it| !covers.contains(it));
+            covers.append(&mut all);
+        }
         self.begin_cover(site, &new);
     }
 

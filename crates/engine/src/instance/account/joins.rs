@@ -15,18 +15,16 @@ pub(super) struct EarlyJoin {
 }
 
 impl Instance {
-    /// Those that have become one with a branch at one of its visits.
-    pub(in crate::instance) fn joined_early(&self, branch: LocalId, index: usize) -> Vec<LocalId> {
-        let path = &self.branch(branch).path;
-        let is_here = |(id, join): &(&LocalId, &EarlyJoin)| {
-            let is_join =
-                |it: &crate::instance::Visit| it.element == join.element && it.gave > join.at;
-            is_join(&path[index])
-                && !path[..index].iter().rev().take_while(|it| it.gave > join.at).any(is_join)
-                && self.branches.get(id).is_some_and(|it| it.at == Place::Merged(branch))
-        };
+    /// Each of them, with the branch that has gone on and the place of the join on its path.
+    pub(crate) fn early_joins(&self) -> impl Iterator<Item = (LocalId, (LocalId, usize))> {
         let all = self.account.seldom.iter().flat_map(|it| &it.early_joins);
-        all.filter(is_here).map(|it| *it.0).collect()
+        all.filter_map(|(id, join)| {
+            let Place::Merged(into) = self.branches.get(id)?.at else { return None };
+            let path = &self.branches.get(&into)?.path;
+            let index =
+                path.iter().position(|it| it.element == join.element && it.gave > join.at)?;
+            Some((*id, (into, index)))
+        })
     }
 
     pub(in crate::instance) fn has_joined_early(&self, branch: LocalId) -> bool {

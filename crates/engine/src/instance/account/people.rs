@@ -292,7 +292,8 @@ impl Instance {
             approved_at,
             person: self.cover_of(site, own).map(|it| it.1).or(own.person())?.to_owned(),
             added,
-            has_veto: own.has_veto,
+            // Any reject ends a temporary step, and they keep that say in the task of its node.
+            has_veto: own.has_veto || matches!(task.origin, TaskOrigin::Inserted { .. }),
             part: unit.part,
             with: named.and_then(|at| task.items[&unit.items[at]].person()).map(str::to_owned),
             is_before: named.is_some_and(|at| unit.items[..at].contains(&item)),
