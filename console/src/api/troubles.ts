@@ -64,7 +64,7 @@ export const WARNINGS: Record<string, Said> = {
     '按现在的数据，“{}”会走另一条分支；已走的分支不变。',
   ],
   RUNS_FOLLOW: ['Not all runs of “{}” have started yet.', '“{}”还有部分执行没有开始。'],
-  SIBLINGS_ENDED: ['The parallel steps inside the sub-process end too.', '子流程中同时进行的环节也会结束。'],
+  SIBLINGS_ENDED: ['Some parallel steps can’t be kept, and end too.', '部分同时进行的环节无法保留，也会结束。'],
   STEP_COMES_LATE: [
     '“{}” has been passed. The inserted step applies only if the request comes there again.',
     '“{}”已经走过，再次到达时才会执行插入的环节。',

@@ -1,6 +1,8 @@
 //! Joins on the path of a branch, at which it took over the tokens of others. The path before such a
 //! join is only one of the ways that led there, so going back must undo all of them or none.
 
+use bpmn::ElementIndex;
+
 use super::leave;
 use super::target::Spot;
 use crate::flow::join;
@@ -55,6 +57,18 @@ pub(super) fn would_part(state: &Instance, to: Spot) -> bool {
             other == to.branch || undone.iter().any(|it| it.visit(state).region == region);
         let join = Spot { branch, index };
         undoes_other != undone.contains(&join) && join != to
+    })
+}
+
+/// A join on the way of a token that has taken in a branch from the inner fork of a sibling. Neither of the two can go
+/// back past it while the other stays.
+pub(super) fn crossing(state: &Instance, token: LocalId) -> Option<ElementIndex> {
+    state.early_joins().find_map(|(other, (branch, index))| {
+        let (other, own) = (state.branch(other), state.branch(branch));
+        (other.beside.is_none()
+            && other.region != own.region
+            && leave::is_under(state, token, branch))
+        .then(|| own.path[index].element)
     })
 }
 

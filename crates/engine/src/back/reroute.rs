@@ -15,7 +15,8 @@ use super::correct::{
 use super::end_instance::{check_admin, check_not_ending, check_reason};
 use super::locate::{self, Part, Site};
 use super::target::Spot;
-use super::{enter_node, leave, set_aside, undo};
+use super::{enter_node, leave, passed_joins, set_aside, undo};
+use crate::account::{Point, still_to_come};
 use crate::command::{Operator, RerouteTokens};
 use crate::ctx::Ctx;
 use crate::element::{event_sub_process, repetition};
@@ -52,6 +53,7 @@ pub(crate) fn reroute(
     let plan = plan(ctx, &site, &moved, *siblings)?;
     if *siblings == Some(SiblingPolicy::Keep) {
         check_kept(ctx, &site, &plan)?;
+        check_crossed(ctx, &site, &moved)?;
     }
     let mover = Mover { kind: BackKind::Reroute, operator, reason, variables };
     carry_out(ctx, mover, &site, plan);
@@ -67,6 +69,18 @@ fn check_kept(ctx: &Ctx<'_>, site: &Site, plan: &Plan) -> Result<(), Rejection> 
         "the branches that a return has kept go on only if the flow passes {}; move to a node before it, \
          or end them with siblings=cancel",
         ctx.element(fork).id
+    );
+    Err(Rejection::OperationNotPossible { operation: "reroute", reason })
+}
+
+/// Refuses to keep branches if the token goes to before a join at which they have crossed.
+fn check_crossed(ctx: &Ctx<'_>, site: &Site, moved: &[LocalId]) -> Result<(), Rejection> {
+    let mut joins = moved.iter().filter_map(|it| passed_joins::crossing(ctx.state(), *it));
+    let ahead = || still_to_come(ctx.model.definition(), &[Point::In(site.target())]);
+    let Some(join) = joins.find(|it| ahead().contains(it)) else { return Ok(()) };
+    let reason = format!(
+        "the branches have crossed at {}, so none of them can be kept; use siblings=cancel",
+        ctx.element(join).id
     );
     Err(Rejection::OperationNotPossible { operation: "reroute", reason })
 }

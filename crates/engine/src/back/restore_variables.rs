@@ -13,7 +13,7 @@ use super::{leave, set_aside};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::fields::calculate::add_calculated;
-use crate::event::{LocalsSet, SiblingPolicy, VariablesReplaced, WritesUndone};
+use crate::event::{LocalsSet, VariablesReplaced, WritesUndone};
 use crate::instance::{Holder, Instance};
 use crate::key::LocalId;
 
@@ -33,7 +33,7 @@ impl GivenBack {
         if !rules_of(ctx, back.to.element).back.restore {
             return Self::default();
         }
-        let keeps = back.siblings == Some(SiblingPolicy::Keep);
+        let keeps = back.keeps_siblings(state);
         let way_in = WayIn::to(state, to);
         let outside = way_in.outside;
         let way = set_aside::way_out(state, back.moved, outside.branch, keeps);

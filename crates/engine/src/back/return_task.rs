@@ -69,6 +69,13 @@ pub(crate) struct GoBack<'a> {
     pub(crate) variables: &'a Variables,
 }
 
+impl GoBack<'_> {
+    pub(super) fn keeps_siblings(&self, state: &Instance) -> bool {
+        self.siblings == Some(SiblingPolicy::Keep)
+            && passed_joins::crossing(state, self.moved).is_none()
+    }
+}
+
 pub(crate) fn return_task(
     ctx: &mut Ctx<'_>,
     item: LocalId,
@@ -289,11 +296,14 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     let Spot { branch, index } = way_in.outside;
     let vote = earlier_people::for_move(ctx, back.to.spot, back.variables);
     let given = GivenBack::by(ctx, back);
-    let keeps = back.siblings == Some(SiblingPolicy::Keep);
+    let keeps = back.keeps_siblings(ctx.state());
     let way = set_aside::way_out(ctx.state(), back.moved, branch, keeps);
     tell(ctx, back, &way, &way_in);
     if keeps {
         warn_of_siblings(ctx, back.moved, way.leaves.first().copied().unwrap_or(branch));
+    } else if back.siblings == Some(SiblingPolicy::Keep) && back.moved != branch {
+        let message = "the branches have crossed, so none of them can be kept";
+        ctx.warn(SIBLINGS_ENDED, None, message.to_owned());
     }
     let plan = plan_straight_back(ctx, back);
     let undone =

@@ -195,3 +195,19 @@ fn each_run_of_a_sequence_pays_its_own_price() {
     family.caller("complete k user=kim");
     assert_eq!(family.state(), "completed ok");
 }
+
+#[test]
+fn a_move_says_that_the_payment_of_a_person_stays() {
+    let process = "start s -> a\nuser a who=ann -> pay\nuser pay assignee=fay pays=true -> b
+        user b assignee=bob -> c\nuser c assignee=cy -> e\nend e";
+    let paid = "start by=ines; complete a user=ann; complete pay user=fay; complete b user=bob";
+    for (act, warns) in [
+        ("return c user=cy to=a", true),
+        ("withdraw user=ines", true),
+        ("return c user=cy to=b", false),
+        ("complete c user=cy", false),
+    ] {
+        let printed = crate::owed_people::after(process, &format!("{paid}; {act}"));
+        assert_eq!(printed.contains("EFFECT_STAYS: the payment at pay"), warns, "{printed}");
+    }
+}

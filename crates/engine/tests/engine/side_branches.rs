@@ -170,3 +170,15 @@ fn nobody_undoes_one_side_of_an_early_join() {
         says(&after(CROSSING, &format!("{joined}; {act}")), wanted);
     }
 }
+
+#[test]
+fn branches_that_have_crossed_are_not_kept() {
+    let process = CROSSING.replace("who=dora", "who=dora back.outOfParallel=true");
+    let joined = "start by=ines; complete a user=ann; complete b user=bob; complete c user=cy";
+    let moved =
+        format!("{joined}; reroute from=d to=a siblings=keep user=root groups=admin reason=so");
+    says(&after(&process, &moved), "! OPERATION_NOT_POSSIBLE");
+    let returned = format!("{joined}; return d user=dora to=initiator siblings=keep");
+    says(&after(&process, &returned), "SIBLINGS_ENDED");
+    says(&after(&process, &format!("{returned}; complete s user=ines")), "= a, b");
+}

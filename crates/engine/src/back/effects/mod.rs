@@ -94,6 +94,7 @@ impl<'a> Watch<'a> {
         let told = self.dropped.iter().filter_map(|(visit, told)| Some((*visit, (*told)?)));
         let missing = self.missing.iter().map(|visit| (*visit, Told::Missing));
         warnings::tell(ctx, told.chain(missing).collect());
+        warnings::tell_of_people(ctx, self.before);
         if self.command.has_caller() {
             family::foresee(ctx);
         }

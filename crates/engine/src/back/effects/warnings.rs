@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use bpmn::Compensate;
 
 use super::{family, recall};
+use crate::approval::is_approval;
 use crate::ctx::{Ctx, Warning};
-use crate::event::Fate;
-use crate::instance::{Doer, EffectRecord, EffectState, VisitId};
+use crate::element::compensation::has_own_handler;
+use crate::event::{Done, Fate, OutcomeClass};
+use crate::instance::{Doer, EffectRecord, EffectState, Instance, Visit, VisitId};
 use crate::key::Key;
 
 const UNDONE: &str = "EFFECT_UNDONE";
@@ -101,6 +103,37 @@ pub(super) fn tell(ctx: &mut Ctx<'_>, mut all: Vec<(VisitId, Told)>) {
             Told::Missing => format!("{what} was undone, and the flow goes on behind it"),
         };
         add(ctx, Warning { code: code(told).to_owned(), message, node: Some(node.clone()) });
+    }
+}
+
+/// Warns of what people have paid at tasks without a handler, if a step has undone these or has ended the request.
+pub(super) fn tell_of_people(ctx: &mut Ctx<'_>, before: &Instance) {
+    let (model, state) = (ctx.model, ctx.state());
+    let is_dropped = before.outcome().is_none_or(|it| it.class == OutcomeClass::Completed)
+        && state.outcome().is_some_and(|it| it.class != OutcomeClass::Completed);
+    let has_moved = state.account().cut_at() > before.revision();
+    if !(is_dropped || has_moved) || before.definition() != state.definition() {
+        return;
+    }
+    let paid = before.visits_that_stand().into_iter().map(|it| it.1).filter(|it| {
+        let is_done =
+            |done: &Done| !done.handlers.is_empty() && is_approval(done.decision.as_deref());
+        ctx.element(it.element).extras().pays == Some(true)
+            && it.done.as_deref().is_some_and(is_done)
+            && !has_own_handler(model, it.element)
+    });
+    let stands = |visit: &Visit| {
+        let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
+        visits.any(|it| (it.gave, it.number) == (visit.gave, visit.number))
+    };
+    let dropped = Vec::from_iter(paid.filter(|it| is_dropped || !stands(it)));
+    for visit in dropped {
+        let node = ctx.element(visit.element).id.clone();
+        let again =
+            if is_dropped { "" } else { "; it is asked for again if the flow comes there again" };
+        let message =
+            format!("the payment at {node} stays: no compensation handler undoes it{again}");
+        add(ctx, Warning { code: STAYS.to_owned(), message, node: Some(node) });
     }
 }
 
