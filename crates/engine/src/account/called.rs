@@ -15,7 +15,8 @@ use super::refusals::Read;
 use super::shared_lines::has_fallen_through;
 use super::trail::{Trail, is_told_apart};
 use super::{
-    Entry, Point, calls, can_reach, copies, handed_in, refusals, refused_ends, rests, way, words,
+    Entry, Point, calls, can_reach, choices, copies, handed_in, refusals, refused_ends, rests, way,
+    words,
 };
 use crate::back::Spot;
 use crate::command::{Command, Variables};
@@ -304,6 +305,24 @@ pub(super) fn refused_beside(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     (children.any(|it| inside(ctx, it, has_one) == Some(true))
         && state.account().waived_at(DebtKind::Refusal, visit.gave).is_none())
     .then(|| Entry::new(DebtKind::Refusal, state, spot, visit.gave))
+}
+
+/// True for a call that was broken off without a refusal, after its lines had read a guarded value.
+pub(super) fn was_ended_by_value(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let has_chosen = |there: &Ctx<'_>| {
+        let guarded = there
+            .state()
+            .variables()
+            .into_keys()
+            .filter(|it| calls::is_guarded_or_ruled(there, it));
+        let made = BTreeSet::from_iter(guarded.flat_map(|it| there.model.made_of(&it)));
+        let visits = there.state().visits_that_stand();
+        let mut choices = visits.iter().filter(|it| it.1.decision.is_some());
+        choices.any(|it| choices::read_at(there, it.1.element).any(|it| made.contains(&**it)))
+    };
+    let call = ctx.state().account().broken_off(spot.visit(ctx.state()));
+    call.is_some_and(|it| inside(ctx, it.child, has_chosen) == Some(true))
+        && refusal(ctx, spot).is_none()
 }
 
 /// True if an approval in the instance of a call that was broken off guards a variable of the caller. If the call

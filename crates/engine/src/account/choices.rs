@@ -127,7 +127,7 @@ pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, name: &Arc<str>) -> boo
 }
 
 /// The tasks that were skipped, or left out like that, since they approved. They are not asked about the new value of what they
-/// guard, so their approval says nothing about it either.
+/// guard, so their approval says nothing about it either. Nor does one of an earlier round of a loop.
 pub(crate) fn lapsed(ctx: &Ctx<'_>, from: Option<LocalId>) -> Vec<ElementIndex> {
     if !rests::may_be_outdated(ctx) {
         return Vec::new();
@@ -143,8 +143,22 @@ pub(crate) fn lapsed(ctx: &Ctx<'_>, from: Option<LocalId>) -> Vec<ElementIndex> 
             && from.is_none_or(|it| !state.is_of_another_run(spot.branch, it))
             && rests::changed(state, spot.branch, visit.left, 0).iter().any(is_left_out)
     };
-    let current = way::current(ctx.model.definition(), state, None).into_iter();
-    let lapsed = current.filter(|it| has_lapsed(it) || super::skipped::has_lapsed(ctx, *it));
+    let current = way::current(ctx.model.definition(), state, None);
+    let is_apart = |it: &Spot| from.is_some_and(|from| state.is_of_another_run(it.branch, from));
+    let is_of_earlier_round = |spot: &Spot| {
+        let (visit, is_decided) = (spot.visit(state), |it: &&Spot| it.visit(state).done.is_some());
+        let mut decided = current.iter().filter(is_decided);
+        let Some(done) = visit.done.as_deref().filter(|_| is_apart(spot)) else { return false };
+        !done.decision.as_deref().is_some_and(crate::is_refusal)
+            && !rests::of_vote(ctx, spot.branch, visit.element, done.revision).is_empty()
+            && !decided.any(|it| {
+                let other = it.visit(state);
+                other.element == visit.element && (!is_apart(it) || other.gave > visit.gave)
+            })
+    };
+    let lapsed = current.iter().filter(|it| {
+        has_lapsed(it) || super::skipped::has_lapsed(ctx, **it) || is_of_earlier_round(it)
+    });
     lapsed.map(|it| it.visit(state).element).collect()
 }
 

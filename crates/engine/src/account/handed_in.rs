@@ -6,7 +6,8 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, Repeat, Text};
 
 use super::rests::Changed;
-use super::{called, calls, rests};
+use super::{Point, called, calls, choices, rests, way};
+use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
@@ -62,8 +63,6 @@ pub(super) fn handed_back(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
     };
     let is_stale = |there: &Ctx<'_>, name: &str| {
         let (own, handed) = (there.state(), calls::handed(ctx.model, node, name));
-        let is_entered = !calls::computes(ctx, ctx.model, node, name)
-            || handed.iter().any(|it| own.was_set_by_person(it));
         let is_guarded = handed.iter().any(|it| calls::is_guarded_or_ruled(there, it));
         let now = given(ctx, (branch, node), Variables::new());
         let is_old_result = |it: &String| {
@@ -71,6 +70,7 @@ pub(super) fn handed_back(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
                 && own.variable(Instance::ROOT_BRANCH, it) != now.get(&**it)
                 && (is_guarded || calls::is_guarded_or_ruled(there, it))
                 && calls::is_named_in(there, it)
+                && would_ask_others(there, it, &now)
         };
         let calls_other_guards = || {
             let Text::Expression(which) = &call.called else { return false };
@@ -81,14 +81,42 @@ pub(super) fn handed_back(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
                 && (is_guarded || calls::would_guard(ctx, node, &key, name))
         };
         let has_changed_copy = handed.iter().any(|it| own.has_changed_since_start(it));
-        is_entered && has_changed_copy && (handed.iter().any(is_old_result) || calls_other_guards())
+        has_changed_copy && (handed.iter().any(is_old_result) || calls_other_guards())
     };
     let mut results = rests::changed(state, branch, visit.gave, 0);
     results.retain(|it| {
         (visit.gave..visit.left).contains(&state.changed_at(&it.name))
+            && !calls::computes(ctx, ctx.model, node, &it.name)
             && called::inside(ctx, *child, |there| is_stale(there, &it.name)) == Some(true)
     });
     results.into_iter().map(|it| it.name).collect()
+}
+
+/// True if an instance that has ended might have asked somebody else, or about something else, with another input.
+fn would_ask_others(ctx: &Ctx<'_>, name: &str, inputs: &Variables) -> bool {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let readers = ctx.model.choosing_by(name);
+    let is_left_out =
+        |at: &ElementIndex| way::is_decision(ctx.element(*at)) && state.visits(*at) == 0;
+    let differs = |spot: Spot| {
+        let visit = spot.visit(state);
+        let is_gateway = ctx.model.asks_at(visit.element).next().is_none();
+        let Some(choice) = visit.decision.as_ref().filter(|_| is_gateway) else { return true };
+        let mut values = choice.inputs.clone();
+        values.extend(inputs.iter().map(|it| (it.0.clone(), it.1.clone())));
+        let flows = choices::would_take(ctx, spot.branch, visit, Some(&values));
+        let targets = Vec::from_iter(flows.iter().map(|it| Point::In(definition.flow(*it).target)));
+        let refuses = |it: &Point| !way::can_approve(definition, *it, None);
+        targets.iter().any(refuses)
+            || way::still_to_come(definition, &targets).iter().any(is_left_out)
+    };
+    let way = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
+    calls::is_guarded_or_ruled(ctx, name)
+        || ctx.model.made_of(name).iter().any(|it| it != name)
+        || way.into_iter().any(|spot| {
+            let at = spot.visit(state).element;
+            calls::is_named_by_called(ctx, at, name) || (readers.contains(&at) && differs(spot))
+        })
 }
 
 /// What an expression gives now, if it gave something else with the old values.

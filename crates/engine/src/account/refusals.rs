@@ -51,11 +51,23 @@ pub(crate) fn standing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Refusal> {
     standing_since(ctx, to, ctx.state().account().unnamed_moves()[1])
 }
 
-/// Those of tasks beside the flow. They stop only their own branches, and payments.
+/// Those of tasks beside the flow. They stop only their own branches, and payments until the activity of their event
+/// is done again.
 pub(super) fn of_side_branches(ctx: &Ctx<'_>) -> Vec<Entry> {
     let all = standing_in(ctx, None, ctx.state().account().unnamed_moves()[1], false).into_iter();
+    let state = ctx.state();
+    let has_new_round = |branch: LocalId| {
+        let branch = state.branch(branch);
+        let host = branch.beside.and_then(|it| state.visit_beside(branch.region, it));
+        host.is_some_and(|(host, index)| {
+            let path = &state.branch(host).path;
+            path[index + 1..].iter().any(|it| it.element == path[index].element)
+        })
+    };
     let is_open = |it: &Refusal| {
-        it.way.is_empty() && !compensation::is_handler(ctx.state(), it.entry.spot.branch)
+        it.way.is_empty()
+            && !compensation::is_handler(state, it.entry.spot.branch)
+            && !state.branches_around(it.entry.spot.branch).any(has_new_round)
     };
     all.filter(is_open).map(|it| it.entry).collect()
 }

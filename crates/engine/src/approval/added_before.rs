@@ -30,8 +30,16 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
     };
     let is_within = |inner, outer| state.branches_around(inner).any(|it| it == holder(outer));
     let stays = |(then, it): &(LocalId, &AddedApprover)| {
+        let has_other_items = || {
+            let changed = rests::changed(state, holder(branch), it.until, 0);
+            ctx.model
+                .read_by_runs(node)
+                .into_iter()
+                .any(|read| changed.iter().any(|it| *it.name == *read))
+        };
         let is_same_round = || {
             (is_within(branch, *then) || is_within(*then, branch))
+                && (*then == branch || !has_other_items())
                 && !has_passed_earlier_task(ctx, branch, node, it.until)
         };
         // Programs of earlier releases expect only the named people after a move of an administrator.

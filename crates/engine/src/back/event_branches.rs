@@ -8,6 +8,7 @@ use bpmn::{ElementIndex, ElementKind, Trigger};
 use super::target::Spot;
 use super::{leave, set_aside, undo};
 use crate::account::weight::{self, Weight};
+use crate::account::{calls, choices};
 use crate::ctx::Ctx;
 use crate::instance::{Instance, Place};
 use crate::is_refusal;
@@ -72,11 +73,18 @@ pub(super) fn lost_say(ctx: &Ctx<'_>, to: Spot) -> Option<ElementIndex> {
                 if catch.triggers.iter().any(|it| matches!(it, Trigger::Message { .. } | Trigger::Signal { .. })))
         })
     };
+    let may_pay =
+        || state.parent().is_some() || choices::all(ctx).any(|it| calls::leads_to_payment(ctx, it));
     let is_lost = |spot: &Spot| {
         let visit = spot.visit(state);
         let word = visit.done.as_ref().and_then(|it| it.decision.as_deref());
-        word.is_some_and(|it| is_refusal(it) || weight::of(ctx, visit.element, it) != Weight::Plain)
-            || (ctx.model.is_decisive_beside(visit.element) && comes_from_outside(spot.branch))
+        let objects = word.is_some_and(|it| {
+            is_refusal(it) || weight::of(ctx, visit.element, it) != Weight::Plain
+        });
+        match ctx.model.is_decisive_beside(visit.element) {
+            true => objects || comes_from_outside(spot.branch),
+            false => objects && may_pay(),
+        }
     };
     with(state, undone).into_iter().skip(own).find(is_lost).map(|it| it.visit(state).element)
 }

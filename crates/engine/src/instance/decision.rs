@@ -10,7 +10,7 @@ use bpmn::ElementIndex;
 
 use super::{ActivityState, Branch, Holder, Instance, Place, Visit};
 
-use crate::event::{Automatic, Done};
+use crate::event::{Automatic, Done, LoopPlan};
 use crate::key::LocalId;
 use crate::{APPROVE, is_refusal, is_yes};
 
@@ -163,15 +163,33 @@ impl Instance {
         let branches = ids.filter_map(|id| Some((*id, self.branches.get(id)?.as_ref())));
         let has_joined = |branch: &Branch| matches!(branch.at, Place::Merged(_));
         let any = branches.clone().any(|it| has_joined(it.1) && !self.has_joined_early(it.0));
-        branches.map(|it| it.1).filter(move |branch| !any || has_joined(branch))
+        let counting =
+            branches.filter(move |it| (!any || has_joined(it.1)) && !self.is_overtaken(it.0));
+        counting.map(|it| it.1)
+    }
+
+    /// True for a branch that has joined early, if somebody has decided behind that join.
+    fn is_overtaken(&self, mut branch: LocalId) -> bool {
+        while let Some((_, (into, index))) = self.early_joins().find(|it| it.0 == branch) {
+            let later = &self.branch(into).path[index..];
+            if later.iter().any(|it| !self.said_at(it).is_empty()) {
+                return true;
+            }
+            branch = into;
+        }
+        false
     }
 
     /// The newest decision of each decided node that was not undone. For a repeated task it is a
-    /// reject if one run was rejected. A branch in a run sees the decisions of that run first.
+    /// reject if one run was rejected. A branch in a run sees nothing of the runs for other items, and its own
+    /// round of a loop first.
     pub(crate) fn decisions_by_node(&self, from: Option<LocalId>) -> BTreeMap<ElementIndex, &str> {
         let mut newest: BTreeMap<ElementIndex, ((bool, u32), &str)> = BTreeMap::new();
         for id in self.branches_that_stand() {
             let is_own = from.is_none_or(|from| !self.is_of_another_run(id, from));
+            if !is_own && from.is_some_and(|from| self.is_of_another_item(id, from)) {
+                continue;
+            }
             let branch = self.branch(id);
             // The visit around the runs has their result.
             for visit in
@@ -196,10 +214,20 @@ impl Instance {
 
     /// True if two branches are in different runs of one open repeated activity.
     pub(crate) fn is_of_another_run(&self, other: LocalId, branch: LocalId) -> bool {
+        self.are_apart(other, branch, |_| true)
+    }
+
+    /// The same, unless they are only in different rounds of a loop that a condition ends.
+    fn is_of_another_item(&self, other: LocalId, branch: LocalId) -> bool {
+        self.are_apart(other, branch, |it| it.total.is_some())
+    }
+
+    fn are_apart(&self, other: LocalId, branch: LocalId, counts: fn(&LoopPlan) -> bool) -> bool {
         let is_run = |it: &LocalId| {
             let holder =
                 self.region(self.branch(*it).region).activity.and_then(|it| self.activity(it));
-            holder.is_some_and(|it| matches!(it.state, ActivityState::Loop(_)))
+            holder
+                .is_some_and(|it| matches!(&it.state, ActivityState::Loop(it) if counts(&it.plan)))
         };
         self.branches_around(branch).filter(is_run).any(|run| {
             let mut others = self.branches_around(other);

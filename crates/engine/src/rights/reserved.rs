@@ -90,13 +90,14 @@ fn given_by_file(model: &Model, name: &str) -> Option<Value> {
     objects.find(|it| it.scope.is_none() && it.name == name && it.default.is_some()).map(default_of)
 }
 
-/// True if a node names a variable as one that it writes or hides. A script that reads its own result
+/// True if a node names a variable as one that it writes or hides, or as its result. A script that reads its own result
 /// needs a first value from the start.
 pub(super) fn is_of_node(model: &Model, name: &str) -> bool {
     model.definition().elements.iter().any(|element| {
         let result = match &element.kind {
             ElementKind::UserTask(task) => {
-                return task.fields().named.get(name).is_some_and(|it| *it != FieldAccess::Read);
+                return task.fields().named.get(name).is_some_and(|it| *it != FieldAccess::Read)
+                    || task.verdict.as_ref().is_some_and(|it| it.variable == name);
             }
             ElementKind::ServiceTask(service) => match service.as_ref() {
                 ServiceTask::Job(job) => job.result.as_deref(),

@@ -197,21 +197,25 @@ fn remind(ctx: &mut Ctx<'_>, task: LocalId) {
     }
 }
 
-/// Gives each open work item to the nearest leader of its owner who may have it. The owner is not the substitute.
+/// Gives each open work item to the nearest leader of its owner who may have it. For a substitute, the leaders of the
+/// absent person come first.
 fn escalate(ctx: &mut Ctx<'_>, task: LocalId) {
     let mut is_stuck = false;
     for item in open_items(ctx, task) {
         let Some((_, held)) = ctx.state().item(item) else { continue };
         let open = &ctx.state().activities()[&task];
         let absent = ctx.state().cover_of((open.branch, open.element), held).map(|it| it.1);
-        let holders = match absent.or(held.owner()) {
-            Some(owner) => vec![owner.to_owned()],
+        let (owner, absent) = (held.owner().map(str::to_owned), absent.map(str::to_owned));
+        let holders = match &owner {
+            Some(owner) => vec![owner.clone()],
             None => held.data.candidate_users.clone(),
         };
         is_stuck |= !give(ctx, task, item, |opening, ctx| {
             let seat = |holder: &String| {
-                let mut leaders = people::leaders_above(ctx, holder).into_iter();
-                leaders.find_map(|leader| opening.seat(ctx, &leader).ok())
+                let leaders =
+                    absent.iter().chain([holder]).flat_map(|it| people::leaders_above(ctx, it));
+                let mut seats = leaders.filter_map(|leader| opening.seat(ctx, &leader).ok());
+                seats.find(|it| absent.is_none() || it.assignee.as_ref() != Some(holder))
             };
             Seat::one_of(holders.iter().filter_map(seat).collect())
         });

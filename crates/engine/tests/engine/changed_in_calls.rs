@@ -144,3 +144,13 @@ fn a_lowered_copy_does_not_get_past_the_rule_of_a_called_process() {
     family.child("complete m user=max $amount=100");
     says(&family.state(), "approved with another value");
 }
+
+#[test]
+fn a_call_is_not_made_again_for_an_input_that_changes_no_choice() {
+    let call = call(&[("amount", "amount"), ("amount * 2", "gross")], &[("amount", "amount")]);
+    let called = format!("start s -> m\nuser m who=max +guarded=amount -> x\n{ABOVE}");
+    let caller = format!("start s -> c\n{call}\nflow c -> pay\n{PAY}");
+    let mut family = started(&caller, &called.replace("amount >", "gross >"), "$amount=100");
+    family.child("complete m user=max $amount=80");
+    assert_eq!(family.state(), "pay");
+}

@@ -338,3 +338,42 @@ fn a_notice_that_a_refusing_call_sets_off_does_not_wait_for_it() {
     family.child("complete a user=ann decision=reject");
     assert!(!family.caller("complete-job mail").starts_with('!'));
 }
+
+/// Each run is paid at once if Ann has approved, and else goes to the CFO. A timer leads past her.
+fn paid_by_run(repeat: &str, guarded: &str) -> String {
+    format!(
+        "start s -> p\nsub p -> e {{\n{repeat}\nstart ps -> d\nuser d who=bob -> a
+        user a who=ann +guarded={guarded} -> x\nboundary t on=a duration=PT1H -> x
+        xor x -> pay [= decisions.a = \"approve\"], f default\nuser f who=cfo -> pay\njob pay -> pe\nend pe\n}}\nend e"
+    )
+}
+
+#[test]
+fn a_run_is_not_paid_on_the_approval_of_another() {
+    use crate::owed_people::{after, says};
+    let items = r#"<multiInstanceLoopCharacteristics isSequential="true" quorate:collection="= items" quorate:elementVariable="it"/>"#;
+    let rounds = r#"<standardLoopCharacteristics loopMaximum="2"/>"#;
+    let first = "start $items=[1,900] $amount=1; complete d user=bob; complete a user=ann; complete-job pay";
+    for (process, change, wanted) in [
+        (paid_by_run(items, "it"), "", "= f"),
+        (paid_by_run(rounds, "amount"), "$amount=900", "= f"),
+        (paid_by_run(rounds, "amount"), "", "= pay"),
+    ] {
+        says(
+            &after(&process, &format!("{first}; complete d user=bob {change}; wait 3600000")),
+            wanted,
+        );
+    }
+}
+
+#[test]
+fn the_initiator_does_not_bring_the_verdict_of_a_task() {
+    use crate::owed_people::{after, says};
+    let process = r#"<extensionElements><form:fields xmlns:form="https://quorate.dev/form"><form:field name="amount" type="number"/></form:fields></extensionElements>
+        start s -> a
+        <userTask id="a" quorate:assignee="cfo"><extensionElements><quorate:verdict variable="ok"/></extensionElements></userTask>
+        flow a -> e
+        end e"#;
+    says(&after(process, "start by=ines $amount=1"), "= a");
+    says(&after(process, "start by=ines $amount=1 $ok=true"), "! FIELD_INVALID");
+}

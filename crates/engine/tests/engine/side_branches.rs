@@ -182,3 +182,28 @@ fn branches_that_have_crossed_are_not_kept() {
     says(&after(&process, &returned), "SIBLINGS_ENDED");
     says(&after(&process, &format!("{returned}; complete s user=ines")), "= a, b");
 }
+
+#[test]
+fn a_later_task_answers_all_branches_of_an_early_join() {
+    let process = format!(
+        "start s -> f\nand f -> a, b, c\nuser a who=ann +onReject=line -> j\nuser b who=bob +onReject=line -> j
+        and j -> d\nuser d who=dora -> l\nuser c who=cy -> l\nand l -> x\n{READS}\nend k outcome=ok"
+    );
+    for (ann, bob) in [("reject", "approve"), ("approve", "reject")] {
+        let acts = format!(
+            "start; complete a user=ann decision={ann}; complete b user=bob decision={bob}; \
+             complete d user=dora; complete c user=cy"
+        );
+        says(&after(&process, &acts), "Completed ok");
+    }
+}
+
+#[test]
+fn a_new_round_leaves_the_reject_of_a_reminder_behind() {
+    let process = format!(
+        "start s -> a\n{}\nend side outcome=side\nxor x -> a [= decision = \"reject\"], pay default\n{PAY}",
+        late("x", "-> side")
+    );
+    let acts = "complete d user=dora decision=reject; complete a user=ann decision=reject; complete a user=ann";
+    assert_eq!(ends(&process, acts), "pay");
+}

@@ -111,3 +111,9 @@ fn a_substitute_who_adds_the_absent_person_still_has_a_turn() {
     let acts = "add a user=sam who=cfo at=before; complete a user=cfo; complete a user=sam";
     says(&covered("who=cfo", acts), "= c");
 }
+
+#[test]
+fn it_escalates_past_a_manager_who_is_the_substitute() {
+    let acts = "person sam leader=ann; person cfo leader=sam; wait 60000; complete a user=ann";
+    says(&covered("who=cfo deadline=PT1M/escalate", acts), "= c");
+}

@@ -163,11 +163,11 @@ fn by_event(ctx: &Ctx<'_>, spot: Spot) -> Option<Cut> {
         let from = events.filter(|it| *it != next).collect();
         return Some(Cut { from, branch, next, at: event.gave.max(event.left) });
     }
-    // The error of a task comes from a person or a worker, and what has led a called process to its own is not on this
-    // way. Its refusal is an answer, though.
+    // The error of a task comes from a person or a worker. The lines that have led a called process to its own are
+    // not on this way.
     let is_from_outside = || match source.kind {
         ElementKind::SubProcess { .. } => false,
-        ElementKind::CallActivity(_) => called::refusal(ctx, spot).is_none(),
+        ElementKind::CallActivity(_) => called::was_ended_by_value(ctx, spot),
         _ => true,
     };
     let is_ended = visit.left == 0 && event_behind(ctx, spot).is_some();

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use bpmn::Compensate;
 
 use super::{family, recall};
-use crate::approval::is_approval;
 use crate::ctx::{Ctx, Warning};
 use crate::element::compensation::has_own_handler;
 use crate::event::{Done, Fate, OutcomeClass};
 use crate::instance::{Doer, EffectRecord, EffectState, Instance, Visit, VisitId};
+use crate::is_yes;
 use crate::key::Key;
 
 const UNDONE: &str = "EFFECT_UNDONE";
@@ -117,7 +117,7 @@ pub(super) fn tell_of_people(ctx: &mut Ctx<'_>, before: &Instance) {
     }
     let paid = before.visits_that_stand().into_iter().map(|it| it.1).filter(|it| {
         let is_done =
-            |done: &Done| !done.handlers.is_empty() && is_approval(done.decision.as_deref());
+            |done: &Done| !done.handlers.is_empty() && done.decision.as_deref().is_none_or(is_yes);
         ctx.element(it.element).extras().pays == Some(true)
             && it.done.as_deref().is_some_and(is_done)
             && !has_own_handler(model, it.element)
