@@ -280,9 +280,8 @@ impl LeftOut {
             return Self::default();
         }
         let definition = ctx.model.definition();
-        let mut later = ctx.state().visits_that_stand();
-        later.retain(|it| it.1.gave > visit.gave);
-        let passed: BTreeSet<ElementIndex> = later.iter().map(|it| it.1.element).collect();
+        let later = way::since(definition, ctx.state(), visit);
+        let passed: BTreeSet<ElementIndex> = later.iter().map(|it| it.element).collect();
         let is_met = |element: ElementIndex| {
             element == visit.element
                 || passed.contains(&element)
@@ -318,7 +317,7 @@ impl LeftOut {
         };
         let is_still_to_go_out = |element: &ElementIndex| {
             has_effect(ctx.element(*element))
-                && later.iter().all(|(_, it)| it.element != *element || it.left == 0)
+                && later.iter().all(|it| it.element != *element || it.left == 0)
         };
         let refuses = near.iter().any(is_refusal)
             || own.difference(&other).any(is_still_to_go_out)

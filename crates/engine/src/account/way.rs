@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{
-    Definition, ElementIndex, ElementKind, FlowIndex, ServiceTask, SubProcessKind, Throw, Trigger,
+    Definition, ElementIndex, ElementKind, FlowIndex, Repeat, ServiceTask, SubProcessKind, Throw,
+    Trigger,
 };
 
 use crate::back::{self, Spot};
@@ -68,6 +69,43 @@ pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<Loca
         }
     }
     found
+}
+
+/// The visits that stand and are newer than one, without those of the runs for other items.
+pub(super) fn since<'s>(
+    definition: &Definition,
+    state: &'s Instance,
+    visit: &Visit,
+) -> Vec<&'s Visit> {
+    let is_run = |id: &LocalId| {
+        let (branch, region) = (state.branch(*id), state.region(state.branch(*id).region));
+        region.activity.is_some()
+            && branch.path.first().is_some_and(|first| {
+                region.element == Some(first.element)
+                    && matches!(
+                        definition.element(first.element).extras().repeat,
+                        Some(Repeat::MultiInstance(_))
+                    )
+            })
+    };
+    let all = state.branches_that_stand();
+    let has_it = |it: &&LocalId| state.branch(**it).path.iter().any(|it| std::ptr::eq(it, visit));
+    let runs = Vec::from_iter(
+        all.iter()
+            .find(has_it)
+            .into_iter()
+            .flat_map(|it| state.branches_around(*it))
+            .filter(is_run),
+    );
+    let is_apart = |branch: LocalId| {
+        runs.iter().any(|run| {
+            state
+                .branches_around(branch)
+                .any(|it| it != *run && state.branch(it).region == state.branch(*run).region)
+        })
+    };
+    let own = all.iter().filter(|it| !is_apart(**it)).flat_map(|it| &state.branch(*it).path);
+    own.filter(|it| it.gave > visit.gave).collect()
 }
 
 /// True if the work of a visit is over, and its token has gone on or chosen its lines.

@@ -5,7 +5,7 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
 use super::permissions::check_holder;
-use crate::account::choices;
+use crate::account::{Point, choices, still_to_come};
 use crate::command::Operator;
 use crate::ctx::Ctx;
 use crate::element::repetition;
@@ -74,17 +74,21 @@ pub(crate) fn add_run(
     Ok(())
 }
 
-/// A node that has decided on the collection of an activity. One more run of a task that pays nothing only asks one
+/// A node that guards the collection of an activity or what is made of that, and has decided or was left out. One more run of a task that pays nothing only asks one
 /// more person.
 fn guard_of_items(ctx: &Ctx<'_>, activity: ElementIndex) -> Option<ElementIndex> {
     let source = ctx.element(activity);
     if matches!(source.kind, ElementKind::UserTask(_)) && source.extras().pays != Some(true) {
         return None;
     }
-    let names = ctx.model.read_by_runs(activity);
+    let names = Vec::from_iter(
+        ctx.model.read_by_runs(activity).iter().flat_map(|it| ctx.model.made_of(it)),
+    );
     let visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
     let decided = visits.filter(|it| it.done.is_some() || !it.called.is_empty());
-    decided.map(|it| it.element).find(|node| {
+    let earlier = choices::all(ctx)
+        .filter(|it| still_to_come(ctx.model.definition(), &[Point::In(*it)]).contains(&activity));
+    decided.map(|it| it.element).chain(earlier).find(|node| {
         ctx.model.around(*node).all(|it| it != activity)
             && names.iter().any(|name| choices::concerns(ctx, *node, name, false))
     })

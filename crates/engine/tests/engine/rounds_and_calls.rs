@@ -377,3 +377,36 @@ fn the_initiator_does_not_bring_the_verdict_of_a_task() {
     says(&after(process, "start by=ines $amount=1"), "= a");
     says(&after(process, "start by=ines $amount=1 $ok=true"), "! FIELD_INVALID");
 }
+
+const PARALLEL: &str = r#"<multiInstanceLoopCharacteristics quorate:collection="= items" quorate:elementVariable="item"/>"#;
+
+#[test]
+fn the_guard_that_another_run_has_met_does_not_answer_for_this_one() {
+    use crate::owed_people::{after, says};
+    let process = format!(
+        "start s -> p\nsub p -> e {{\n{PARALLEL}\nstart ps -> x\nxor x -> a [= item > 1000], b default
+        user a who=cfo +guarded=item -> b\nuser b who=bob -> pay\njob pay pays=true -> pe\nend pe\n}}\nend e"
+    );
+    for (item, wanted) in [(200, "offer jobs pay"), (9000, "VOTES_ASKED_AGAIN")] {
+        let acts = format!("start $items=[100,2000]; complete b user=bob $item={item}");
+        says(&after(&process, &acts), wanted);
+    }
+}
+
+#[test]
+fn no_run_is_added_past_a_guard_of_the_total_or_one_that_was_left_out() {
+    use crate::owed_people::{after, says};
+    for (before, decided) in [
+        (
+            "eval t do==sum(items) result=total -> a\nuser a who=cfo +guarded=total -> p",
+            "; complete a user=cfo",
+        ),
+        ("xor t -> a [= sum(items) > 5000], p default\nuser a who=cfo +guarded=items -> p", ""),
+    ] {
+        let process = format!(
+            "start s -> t\n{before}\nsub p -> e {{\n{PARALLEL}\nstart ps -> b\nuser b who=bob -> pe\nend pe\n}}\nend e"
+        );
+        let acts = format!("start $items=[100]{decided}; add-run p item=90000 user=bob");
+        says(&after(&process, &acts), "a guards its collection");
+    }
+}

@@ -181,6 +181,7 @@ impl Case<'_> {
                 && moment(it) > moment(approval)
         };
         !approval.may_be_request
+            && !approval.is_unclear
             && values.iter().all(|(name, now)| approval.note.values.get(name) == Some(now))
             && !self.evidence.casts.iter().any(takes_it_back)
     }

@@ -10,6 +10,7 @@ use expr::Value;
 
 use super::force::{Force, of_process};
 use super::reach::Stake;
+use crate::account::weight::Weight;
 use crate::account::{self, called, rests, weight, words};
 use crate::back::rules_of;
 use crate::command::{Operator, Variables};
@@ -27,6 +28,8 @@ pub(super) struct Cast {
     pub(super) note: VoteNoted,
     /// False for a refusal, and for a word that holds the request back.
     pub(super) approves: bool,
+    /// True for a word with a way of its own, such as `abstain`. Nobody knows if it means yes.
+    pub(super) is_unclear: bool,
     /// True if the initiator has made it in the first task, where it may be no more than her request.
     pub(super) may_be_request: bool,
     /// For each rule in force: true if it was made at a step that pays.
@@ -157,7 +160,16 @@ fn cast(
         && !word.is_some_and(holds_back)
         && !task.is_some_and(|it| is_overruled(it, vote.task));
     let may_be_request = is_hers && !note.is_step && is_draft(ctx, vote.element, word);
-    Some(Cast { counted, note, approves, may_be_request, pays, is_of_another_run: false })
+    let is_unclear = word.is_some_and(|it| weight::of(ctx, vote.element, it) > Weight::Plain);
+    Some(Cast {
+        counted,
+        note,
+        approves,
+        is_unclear,
+        may_be_request,
+        pays,
+        is_of_another_run: false,
+    })
 }
 
 /// True for a decision whose word says that it submits, and for one without a word in the first task.

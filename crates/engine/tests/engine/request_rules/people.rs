@@ -257,3 +257,15 @@ fn a_vote_that_an_added_approver_has_turned_into_a_reject_is_no_approval() {
         assert!(if is_paid { place == "pay" } else { place.starts_with("pay: cfo") }, "{place}");
     }
 }
+
+#[test]
+fn a_word_with_a_way_of_its_own_meets_no_rule() {
+    let file = format!(
+        "{CFO}\nstart s -> c\nuser c who=fay +words=abstain -> x
+        xor x -> pay [= decision = \"approve\"], a default\nuser a who=ann -> pay\n{PAY}"
+    );
+    assert_eq!(run(&mut started(&file), "complete c user=fay"), "pay");
+    let stopped =
+        run(&mut started(&file), "complete c user=fay decision=abstain; complete a user=ann");
+    assert!(stopped.starts_with("pay: cfo"), "{stopped}");
+}
