@@ -466,10 +466,13 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
 }
 
 /// True if a script before a visit has set a variable once more in a later run of their sub-process,
-/// and that run has to pass the same node. Then each run approves its own value.
+/// and that run has to pass the same node. Then each run approves its own value, unless the earlier one still
+/// goes on.
 fn is_set_anew(ctx: &Ctx<'_>, spot: Spot, name: &str) -> bool {
     let (state, node) = (ctx.state(), spot.visit(ctx.state()).element);
-    if ctx.element(node).parent.is_none_or(|it| ctx.element(it).extras().repeat.is_none()) {
+    if ctx.element(node).parent.is_none_or(|it| ctx.element(it).extras().repeat.is_none())
+        || state.region(state.scope_of(spot.branch)).open
+    {
         return false;
     }
     let is_script_before = |element: ElementIndex| {

@@ -113,7 +113,21 @@ fn before(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
             }
         }
     }
+    values.retain(|(holder, name), _| !was_set_beside(ctx, undone, *holder, name));
     values
+}
+
+/// True if a step of another branch has computed a variable after these visits. To set the same value again is no
+/// change, but that step needs it too.
+fn was_set_beside(ctx: &Ctx<'_>, undone: &[&Visit], holder: Holder, name: &str) -> bool {
+    let (state, Holder::Region(region)) = (ctx.state(), holder) else { return false };
+    let last = undone.iter().filter(|it| makes(ctx, it.element, name)).map(|it| it.gave).max();
+    state.visits_in(vec![region]).into_iter().any(|(_, it)| {
+        it.left > 0
+            && last.is_some_and(|last| it.gave > last)
+            && rests::is_script(&ctx.element(it.element).kind)
+            && makes(ctx, it.element, name)
+    })
 }
 
 /// True if the change of a variable is a result of a visit.

@@ -410,3 +410,39 @@ fn no_run_is_added_past_a_guard_of_the_total_or_one_that_was_left_out() {
         says(&after(&process, &acts), "a guards its collection");
     }
 }
+
+#[test]
+fn an_open_run_is_asked_again_if_another_one_sets_what_it_guards() {
+    use crate::owed_people::{after, says};
+    let process = format!(
+        "start s -> p\nsub p -> e {{\n{PARALLEL}\nstart ps -> w\nuser w assignee==item.by -> k
+        eval k do==item.sum result=amount -> a\nuser a who=cfo +guarded=amount -> b\nuser b who=bob -> pay
+        job pay pays=true -> pe\nend pe\n}}\nend e"
+    );
+    let acts = r#"start $items=[{"by":"ann","sum":1},{"by":"cy","sum":9}]; complete #10 user=ann; complete a user=cfo; complete w user=cy"#;
+    says(&after(&process, acts), "VOTES_ASKED_AGAIN");
+}
+
+#[test]
+fn a_retract_leaves_a_flag_that_another_branch_has_set_too() {
+    use crate::owed_people::{after, says};
+    let branch = |n: u8, who: &str| {
+        format!(
+            "user a{n} who={who} -> y{n}\nxor y{n} -> k{n} [= decision = \"reject\"], m{n} default
+            eval k{n} do==true result=bad -> m{n}\nxor m{n} -> b{n}\nuser b{n} who=bob -> j"
+        )
+    };
+    let process = format!(
+        "start s -> z\neval z do==false result=bad -> f\nand f -> a1, a2\n{}\n{}\nand j -> x
+        xor x -> no [= bad], e default\nend e outcome=ok\nend no outcome=no rejected",
+        branch(1, "tom"),
+        branch(2, "uma")
+    );
+    for (word, wanted) in [("reject", "Rejected no"), ("approve", "Completed ok")] {
+        let acts = format!(
+            "start; complete a1 user=tom decision=reject; complete a2 user=uma decision={word}; retract a1 user=tom; \
+             complete a1 user=tom; complete b1 user=bob; complete b2 user=bob"
+        );
+        says(&after(&process, &acts), wanted);
+    }
+}
