@@ -299,13 +299,22 @@ fn stays_inside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &st
 }
 
 /// True for a local variable of a sub-process that can go out there unapproved: it is made of what was approved
-/// outside, or of what is guarded while nobody inside guards the copy.
+/// outside, or of what is guarded or goes into a guarded total, while nobody inside guards the copy.
 fn is_guarded_outside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
     let approved = calls::approved_outside(ctx, branch, element);
     let is_unguarded = !is_guarded_in(ctx, element, name);
     let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| it == name);
-    let is_guarded =
-        |it: &str| approved.contains(it) || (is_unguarded && choices::is_guarded(ctx, it));
+    let feeds_one_outside = |source: &str| {
+        let mut made = ctx.model.made_of(source);
+        made.retain(|it| !ctx.model.made_of(name).contains(it));
+        let mut outside =
+            choices::all(ctx).filter(|at| ctx.model.around(*at).all(|it| it != element));
+        outside.any(|at| made.iter().any(|it| choices::concerns(ctx, at, it, false)))
+    };
+    let is_guarded = |it: &str| {
+        approved.contains(it)
+            || (is_unguarded && (choices::is_guarded(ctx, it) || feeds_one_outside(it)))
+    };
     elsewhere::may_wait(ctx, element)
         && ctx.state().variables_seen(branch).keys().any(|it| is_source(it) && is_guarded(it))
 }

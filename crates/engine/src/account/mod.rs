@@ -112,9 +112,10 @@ impl Entry {
         Self { kind, spot: Spot { branch, index }, element, id, people, names, retry }
     }
 
-    /// False if going back to its visit would not end it.
+    /// False if going back to its visit would not end it, or if nothing would wait for the answer.
     pub(crate) fn can_be_asked_again(&self, ctx: &Ctx<'_>) -> bool {
         self.id != calls::OF_CALLERS
+            && (self.kind != DebtKind::Refusal || ctx.model.speaks_for_request(self.element))
             && !rests::is_replaced(ctx, self.element)
             && !waivers::is_outdated(ctx, self)
             && !waivers::is_of_detour(ctx, self)

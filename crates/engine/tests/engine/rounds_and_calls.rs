@@ -446,3 +446,16 @@ fn a_retract_leaves_a_flag_that_another_branch_has_set_too() {
         says(&after(&process, &acts), wanted);
     }
 }
+
+#[test]
+fn no_item_is_raised_past_the_guard_of_a_total_that_was_left_out() {
+    use crate::owed_people::{after, says};
+    let process = format!(
+        "start s -> t\neval t do==sum(items) result=total -> x\nxor x -> a [= total > 1000], p default
+        user a who=cfo +guarded=total -> p\nsub p -> e {{\n{PARALLEL}\nstart ps -> b\nuser b who=bob -> pay
+        job pay pays=true -> pe\nend pe\n}}\nend e"
+    );
+    for (change, wanted) in [("$note=1", "= pay"), ("$item=9000", "! FIELD_NOT_ALLOWED")] {
+        says(&after(&process, &format!("start $items=[1]; complete b user=bob {change}")), wanted);
+    }
+}

@@ -207,3 +207,16 @@ fn a_new_round_leaves_the_reject_of_a_reminder_behind() {
     let acts = "complete d user=dora decision=reject; complete a user=ann decision=reject; complete a user=ann";
     assert_eq!(ends(&process, acts), "pay");
 }
+
+#[test]
+fn only_a_waiver_lets_a_payment_past_a_reject_beside_the_flow() {
+    let process = format!("start s -> a\n{}\nend side outcome=side\n{PAY}", late("pay", "-> side"));
+    let mut family = Family::of(&process, "start s -> e\nend e");
+    family.members[0].may_stop = true;
+    family.caller(&format!("{LATE}; complete d user=dora decision=reject; complete a user=ann"));
+    family.caller(&format!("resolve #{}", family.incident()));
+    says(&family.state(), "the refusal of dora at d stands; reroute");
+    let skip = format!("mend #{} skip user=root groups=admin reason=so", family.incident());
+    says(&family.caller(&skip), "WAIVED");
+    assert_eq!(family.state(), "pay");
+}
