@@ -1,4 +1,4 @@
-//! A branch that an event starts beside the flow is mostly a reminder, and a reject there does not concern the request.
+//! A branch that an event starts beside the flow is mostly a reminder, and a reject there stops only payments.
 //! But some of these branches act on the flow, so that their people decide like any others.
 
 use std::collections::BTreeSet;
@@ -20,7 +20,8 @@ impl Model {
         self.decisive.contains(&node)
     }
 
-    /// Those beside the flow that guard a value, or whose token can act on it. A refused branch ends before any work that goes out.
+    /// Those beside the flow that guard a value, or whose token can act on it. A refused branch ends before any work
+    /// that goes out.
     pub(super) fn decisive_nodes(&self) -> BTreeSet<ElementIndex> {
         let all = (0u32..).map(ElementIndex).zip(&self.definition.elements);
         let beside = all.filter(|(at, it)| {
