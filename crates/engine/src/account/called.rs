@@ -30,7 +30,7 @@ use crate::model::readers::{Reader, at_place};
 use crate::model::{self, Role};
 use crate::{approval, is_refusal};
 
-/// Reads another instance of the family. None if it is not there any more.
+/// Reads another instance of the family. They are all kept as long as its first is.
 pub(crate) fn inside<T>(ctx: &Ctx<'_>, key: Key, read: impl FnOnce(&Ctx<'_>) -> T) -> Option<T> {
     let instance = ctx.library.instance(key)?;
     let model = ctx.library.model(instance.definition())?;
@@ -43,6 +43,24 @@ fn running(state: &Instance) -> impl Iterator<Item = Key> {
         ActivityState::Call(call) => call.child,
         _ => None,
     })
+}
+
+/// The instances that the visits which count have called, whether they have ended, were broken off or are running.
+pub(super) fn instances(ctx: &Ctx<'_>) -> Vec<(Key, Spot)> {
+    let (state, mut found) = (ctx.state(), Vec::new());
+    for spot in way::current(ctx.model.definition(), state, None) {
+        let broken_off = state.account().broken_off(spot.visit(state)).map(|it| it.child);
+        found.extend(
+            spot.visit(state).called.iter().copied().chain(broken_off).map(|it| (it, spot)),
+        );
+    }
+    for (_, open) in state.activities().having(Measure::Calls) {
+        if let ActivityState::Call(call) = &open.state {
+            let index = state.branch(open.branch).path.len() - 1;
+            found.extend(call.child.map(|it| (it, Spot { branch: open.branch, index })));
+        }
+    }
+    found
 }
 
 /// True if a branch waits for an instance that has ended without completing. The news of that is on its way.

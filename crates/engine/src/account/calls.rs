@@ -25,9 +25,9 @@ use crate::library::Pick;
 use crate::model::Model;
 use crate::rejection::Rejection;
 
-pub(crate) use own_values::inputs;
+pub(crate) use own_values::{inputs, outputs};
 pub(crate) use results::{
-    computes, has_guards, is_any_caller, is_named_by_called, is_named_by_callers, keeps,
+    computes, has_guards, has_rules, is_any_caller, is_named_by_called, is_named_by_callers, keeps,
     leads_to_payment, records_work,
 };
 pub(super) use withheld::withheld;
@@ -59,11 +59,10 @@ pub(super) fn handed(model: &Model, element: ElementIndex, name: &str) -> Vec<St
     found
 }
 
-/// The name under which a call hands a variable in as it is, if that is another.
+/// The name under which a call or a sub-process hands a variable in as it is, if that is another.
 pub(super) fn renamed<'m>(model: &'m Model, element: ElementIndex, name: &str) -> Option<&'m str> {
     let source = model.definition().element(element);
-    let ElementKind::CallActivity(call) = &source.kind else { return None };
-    let mut all = source.extras().inputs.iter().chain(&call.own.inputs).chain(&call.inputs);
+    let mut all = own_values::inputs_of(source);
     let copy =
         all.find(|it| it.target.len() == 1 && it.target[0] != name && model.copies(it, name))?;
     Some(&copy.target[0])

@@ -4,6 +4,7 @@
 //! variable stands for a decision.
 
 pub(crate) mod call_words;
+pub(crate) mod verdicts;
 
 use bpmn::ElementIndex;
 use expr::Value;
@@ -16,10 +17,11 @@ use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
+use crate::element::repetition;
 use crate::event::DebtKind;
 use crate::instance::{DECISION, Instance, Visit};
 use crate::key::LocalId;
-use crate::{APPROVE, REJECT, is_refusal};
+use crate::{APPROVE, is_refusal};
 
 /// The decision that a branch goes on with after this number of its visits.
 pub(crate) fn decision_after<'s>(
@@ -43,9 +45,21 @@ pub(crate) fn variables(ctx: &Ctx<'_>) -> Variables {
     variables
 }
 
-/// The decision of a node, from the word that the instance has for it.
-pub(crate) fn of_node<'s>(ctx: &'s Ctx<'_>, node: ElementIndex, word: &'s str) -> &'s str {
+/// The decision of a node, from the word that the instance has for it. A run of a task with a verdict has its own.
+pub(crate) fn of_node<'s>(
+    ctx: &'s Ctx<'_>,
+    from: Option<LocalId>,
+    node: ElementIndex,
+    word: &'s str,
+) -> &'s str {
     let (state, definition) = (ctx.state(), ctx.model.definition());
+    let is_bound = || verdict::variable(ctx.element(node), APPROVE).is_some();
+    let run = from.filter(|it| repetition::is_run(state, *it, node) && is_bound());
+    if let Some(own) =
+        run.and_then(|it| state.branch(it).path.last().filter(|it| it.done.is_some()))
+    {
+        return word_at(own);
+    }
     let runs = || {
         let visits = way::current(definition, state, None).into_iter().map(|it| it.visit(state));
         visits
@@ -70,28 +84,6 @@ fn or_heavier<'s>(
         return word;
     }
     all.into_iter().max_by_key(|it| (weight_at(ctx, it), word_at(it) == word)).map_or(word, word_at)
-}
-
-/// Branches have joined. The variables that stand for their decisions get the one that counts for all.
-pub(crate) fn join(ctx: &mut Ctx<'_>, branch: LocalId) {
-    if !ctx.model.definition().elements.iter().any(|it| verdict::variable(it, APPROVE).is_some()) {
-        return;
-    }
-    let mut results = last_results(ctx, branch, usize::MAX);
-    results.sort_by_cached_key(|it| {
-        let word = word_at(it);
-        (is_refusal(word), weight_at(ctx, it), word == REJECT, !words::is_yes(word))
-    });
-    let after = |it: &&Visit| verdict::after(ctx.element(it.element), word_at(it));
-    let mut bound = Variables::from_iter(results.iter().filter_map(after));
-    bound.retain(|name, value| {
-        let own =
-            Vec::from_iter(results.iter().filter(|it| after(it).is_some_and(|it| it.0 == *name)));
-        own.len() > 1
-            && own.iter().any(|it| !words::is_yes(word_at(it)))
-            && ctx.state().variable(branch, name) != Some(value)
-    });
-    ctx.set_variables(branch, &bound);
 }
 
 /// After how many visits of its branch the decision is read at a visit: by its lines, or by those of a caller if the

@@ -162,7 +162,7 @@ pub(super) fn add_sources(
 }
 
 /// True if a script or a table in a sub-process sets a variable.
-fn is_computed_in(ctx: &Ctx<'_>, scope: ElementIndex, name: &str) -> bool {
+pub(super) fn is_computed_in(ctx: &Ctx<'_>, scope: ElementIndex, name: &str) -> bool {
     ctx.model.definition().elements.iter().any(|it| {
         rests::is_script(&it.kind)
             && model::results(it).any(|it| it == name)

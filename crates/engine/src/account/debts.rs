@@ -99,6 +99,7 @@ fn has_passed_step(state: &Instance, spot: Spot, step: LocalId) -> bool {
     let is_open = |task: &LocalId| crate::approval::step_of(state, *task) == Some(step);
     visit.left > 0
         && visit.number > state.account().visits_before(step)
+        && !state.is_step_of_other_runs(step, spot.branch)
         && !state.activities().keys().any(is_open)
 }
 

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Expression, Repeat, Text};
 
+use super::recount::Retry;
 use super::rests::Changed;
-use super::{Point, called, calls, choices, rests, way};
+use super::{Entry, Point, called, calls, choices, rests, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::io_mapping;
+use crate::event::DebtKind;
 use crate::instance::{Activity, Instance, Visit};
 use crate::key::LocalId;
 
@@ -56,6 +58,38 @@ pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
 /// The same once the call has ended: the variables that it has handed back with values for which it would have been
 /// another. What its file computes is left out, because each call would change that anew.
 pub(super) fn handed_back(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    let is_entered =
+        |_: &Ctx<'_>, name: &str| !calls::computes(ctx, ctx.model, visit.element, name);
+    stale_results(ctx, branch, visit, &is_entered)
+}
+
+/// The debt for those that its file computes, if a person has written over the result.
+pub(super) fn overwritten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let is_overwritten = |there: &Ctx<'_>, name: &str| {
+        let handed = calls::handed(ctx.model, visit.element, name);
+        calls::computes(ctx, ctx.model, visit.element, name)
+            && handed.iter().any(|it| was_changed_by_person(there.state(), it))
+    };
+    let names = stale_results(ctx, spot.branch, visit, &is_overwritten);
+    let names = Vec::from_iter(names.iter().map(ToString::to_string));
+    let entry = || Entry::new(DebtKind::Value, state, spot, visit.gave);
+    (!names.is_empty() && state.account().waived_at(DebtKind::Value, visit.gave).is_none())
+        .then(|| Entry { names, retry: Some(Retry::Impossible), ..entry() })
+}
+
+fn was_changed_by_person(state: &Instance, name: &str) -> bool {
+    let mut changes = state.account().changes_since(0).filter(|it| it.is_by_person());
+    changes.any(|it| it.before.iter().any(|it| &*it.0 == name))
+}
+
+/// `counts` reads the called instance.
+fn stale_results(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    visit: &Visit,
+    counts: &dyn Fn(&Ctx<'_>, &str) -> bool,
+) -> Vec<Arc<str>> {
     let (state, node) = (ctx.state(), visit.element);
     let (ElementKind::CallActivity(call), [child]) = (&ctx.element(node).kind, &visit.called[..])
     else {
@@ -86,8 +120,9 @@ pub(super) fn handed_back(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
     let mut results = rests::changed(state, branch, visit.gave, 0);
     results.retain(|it| {
         (visit.gave..visit.left).contains(&state.changed_at(&it.name))
-            && !calls::computes(ctx, ctx.model, node, &it.name)
-            && called::inside(ctx, *child, |there| is_stale(there, &it.name)) == Some(true)
+            && called::inside(ctx, *child, |there| {
+                counts(there, &it.name) && is_stale(there, &it.name)
+            }) == Some(true)
     });
     results.into_iter().map(|it| it.name).collect()
 }

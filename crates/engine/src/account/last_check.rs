@@ -10,8 +10,8 @@ use bpmn::{ElementIndex, ElementKind};
 
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
-    elsewhere, interrupted, locals, open_work, pays, recount, refusals, rests, tokens, waivers,
-    way,
+    elsewhere, handed_in, interrupted, locals, open_work, pays, recount, refusals, rests, tokens,
+    waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -37,6 +37,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         found.extend(interrupted::owed(ctx, spot, &way));
         found.extend(combined::disputed(ctx, spot));
         found.extend(called::kept_there(ctx, spot).or_else(|| calls::withheld(ctx, spot)));
+        found.extend(handed_in::overwritten(ctx, spot));
         found.extend(locals::approved_inside(ctx, spot));
     }
     found.extend(waivers::dropped_detour(ctx));

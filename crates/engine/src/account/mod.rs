@@ -146,6 +146,13 @@ impl Entry {
                     "the process that {node} called guards {names}, but the call has not handed that in: map it in the file, or rename it if it means something else"
                 )
             }
+            DebtKind::Value
+                if self.retry.is_some() && handed_in::overwritten(ctx, self.spot).is_some() =>
+            {
+                format!(
+                    "{names} was changed in the process that {node} called, and what the call had made of it stayed old"
+                )
+            }
             DebtKind::Value if self.retry.is_some() => {
                 format!(
                     "the request has passed {node} only because {names} was overwritten, or is left from an undone round"

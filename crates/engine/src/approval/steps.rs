@@ -3,7 +3,8 @@
 //! A step waits in the state of the instance. The first branch that reaches the node takes the
 //! steps before it, one after the other in the order in which they were inserted. It does the same
 //! with the steps after the node when it leaves. Each step is a task with one work item, which one
-//! of its people takes. The branch waits meanwhile, so every join counts it.
+//! of its people takes. The branch waits meanwhile, so every join counts it. Among parallel runs, a step
+//! waits for one in which its author had work.
 //!
 //! A step is part of its node: a reject in it is a reject of the node. If a step ends with its
 //! scope or because the flow goes back, it was not taken and waits for the next branch. If it was
@@ -276,7 +277,9 @@ fn next_step(
     }
     let here = |it: &InsertedStep| it.element == element && it.before == before;
     let mut steps = state.inserted().iter();
-    let (step, inserted) = steps.find(|(step, it)| here(it) && !is_taken(state, **step))?;
+    let (step, inserted) = steps.find(|(step, it)| {
+        here(it) && !is_taken(state, **step) && !state.is_step_of_other_runs(**step, branch)
+    })?;
     (!repetition::is_run(state, branch, element)).then(|| (*step, inserted.users.clone()))
 }
 

@@ -11,7 +11,7 @@ use expr::Value;
 use crate::account::words::is_yes;
 use crate::command::CompleteTask;
 use crate::ctx::Ctx;
-use crate::element::io_mapping;
+use crate::element::{handler, io_mapping};
 use crate::key::LocalId;
 use crate::model::readers;
 use crate::rejection::Rejection;
@@ -20,6 +20,10 @@ use crate::{APPROVE, REJECT, is_refusal};
 fn of(element: &Element) -> Option<&Verdict> {
     let ElementKind::UserTask(task) = &element.kind else { return None };
     task.verdict.as_deref()
+}
+
+pub(crate) fn name(element: &Element) -> Option<&str> {
+    of(element).map(|it| it.variable.as_str())
 }
 
 fn value(bound: &VerdictValue) -> Value {
@@ -85,6 +89,14 @@ pub(crate) fn as_decision(
         (said, _) => said,
     };
     Ok(Some(command))
+}
+
+/// True if the variable was set before listeners, and stays as they have left it. They can't lift a refusal.
+pub(crate) fn is_left_to_listeners(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+    of(ctx.element(element)).is_some()
+        && handler::has(ctx, element, handler::Phase::After)
+        && ctx.state().branch(branch).path.last().is_some_and(|it| it.done.is_some())
+        && !ctx.state().decision_of(branch).is_some_and(is_refusal)
 }
 
 /// Sets the bound variable for the listeners that come before the output mappings.

@@ -113,6 +113,11 @@ impl Seen<'_> {
         {
             return Some(word);
         }
+        if let From::Branch(branch) = self.from
+            && let Some(own) = combined::verdicts::read(self.ctx, branch, name)
+        {
+            return Some(own).filter(|it| *it != Value::Null);
+        }
         match (name, self.from) {
             (DECISIONS, _) => None,
             (DECISION, From::Branch(branch)) => {
@@ -171,7 +176,7 @@ impl Seen<'_> {
         let elements = (0u32..).map(ElementIndex).zip(&self.ctx.model.definition().elements);
         let tasks = elements.filter(|(_, it)| matches!(it.kind, ElementKind::UserTask(_)));
         let entries = tasks.map(|(index, task)| {
-            let word = said.get(&index).map(|word| combined::of_node(self.ctx, index, word));
+            let word = said.get(&index).map(|word| combined::of_node(self.ctx, from, index, word));
             let word = word.map_or(Value::Null, |it| words::as_read(self.ctx.model, it).into());
             (Arc::from(task.id.as_str()), word)
         });
@@ -198,32 +203,7 @@ impl Seen<'_> {
         }
         let (activity, _) = repetition::loop_of(self.ctx.state(), branch)?;
         let done = repetition::state_of(self.ctx.state(), activity)?.done;
-        repetition::counters(self.ctx.state(), activity, done).named().remove(name)
-    }
-}
-
-/// The numbers of a loop's runs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Counters {
-    pub(crate) total: u32,
-    pub(crate) active: u32,
-    pub(crate) completed: u32,
-}
-
-impl Counters {
-    /// Returns them under the names that files of Camunda 7, Flowable and Activiti use, and of
-    /// Camunda 8.
-    pub(crate) fn named(self) -> Variables {
-        let pairs = [
-            ("nrOfInstances", self.total),
-            ("nrOfActiveInstances", self.active),
-            ("nrOfCompletedInstances", self.completed),
-            ("numberOfInstances", self.total),
-            ("numberOfActiveInstances", self.active),
-            ("numberOfCompletedInstances", self.completed),
-            ("numberOfTerminatedInstances", 0),
-        ];
-        pairs.map(|(name, count)| (name.into(), Value::from(i64::from(count)))).into()
+        repetition::counters(self.ctx.state(), activity, done).remove(name)
     }
 }
 

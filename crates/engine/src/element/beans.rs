@@ -193,7 +193,7 @@ fn counters(ctx: &Ctx<'_>, run: LocalId) -> Option<Variables> {
     };
     let ending = state.region(state.branch(run).region).branches.iter().filter(is_ending);
     let done = repetition::state_of(state, activity).map_or(0, |it| it.done);
-    Some(repetition::counters(state, activity, ending.fold(done + 1, |sum, _| sum + 1)).named())
+    Some(repetition::counters(state, activity, ending.fold(done + 1, |sum, _| sum + 1)))
 }
 
 /// True if the worker was told of more completed runs than there are now, as after a retract.

@@ -3,6 +3,7 @@
 use bpmn::{ElementIndex, Mapping, MappingSource};
 use expr::Value;
 
+use crate::approval::verdict;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::data_object::{self, Place};
@@ -32,7 +33,8 @@ pub(super) fn give_out(
     branch: LocalId,
     element: ElementIndex,
 ) -> Result<(), String> {
-    let outputs = &ctx.element(element).extras().outputs;
+    let is_set = verdict::is_left_to_listeners(ctx, branch, element);
+    let outputs = &ctx.element(element).extras().outputs[usize::from(is_set)..];
     if outputs.is_empty() {
         return Ok(());
     }

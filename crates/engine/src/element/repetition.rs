@@ -7,6 +7,7 @@
 
 mod reopen;
 mod output;
+mod counters;
 
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ use super::{beans, boundary_event, user_task};
 use crate::account::refusals;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
-use crate::data::evaluate::{self, Counters};
+use crate::data::evaluate;
 use crate::data::run_copies;
 use crate::event::{
     BranchEnded, BranchOpened, IncidentCode, LocalsSet, LoopCompleted, LoopOpened, LoopPaused,
@@ -27,6 +28,7 @@ use crate::flow::region;
 use crate::instance::{ActivityState, Instance, Loop, Measure, SharedMap, Stage};
 use crate::key::LocalId;
 
+pub(crate) use counters::counters;
 pub(crate) use reopen::{is_sequential, open_again, plan_again};
 
 /// The variable with the number of a run. It starts at 0 or 1, depending on the dialect of the
@@ -310,7 +312,7 @@ pub(super) fn verdict(
             let mut is_over = state.plan.total.is_some_and(|total| done >= total);
             if let Some(condition) = &rules.completion {
                 let counters = counters(ctx.state(), activity, done);
-                is_over |= evaluate::condition_with(ctx, branch, condition, &counters.named())?
+                is_over |= evaluate::condition_with(ctx, branch, condition, &counters)?
                     && !waits_for_added(ctx, branch);
             }
             if is_over {
@@ -351,13 +353,6 @@ fn check_results(
     let all: Vec<Value> = outputs.values().chain(last).cloned().collect();
     let weight = Value::List(all.into()).weight_within(ctx.limits.variables_bytes_max);
     weight.map(drop).map_err(|error| format!("the results of all runs: {}", error.message))
-}
-
-/// The numbers of runs, if `done` of them have ended.
-pub(crate) fn counters(state: &Instance, activity: LocalId, done: u32) -> Counters {
-    let made = runs_made(state, activity);
-    let total = state_of(state, activity).and_then(|found| found.plan.total).unwrap_or(made);
-    Counters { total, active: made.saturating_sub(done), completed: done }
 }
 
 /// Ends a loop: cancels runs that are still open, sets the results, and leaves the activity.

@@ -266,7 +266,7 @@ pub(crate) fn fire(ctx: &mut Ctx<'_>, element: ElementIndex, region: LocalId, ch
     if leaves_others {
         ctx.emit(GatewayPassed { element, region });
     }
-    combined::join(ctx, survivor);
+    combined::verdicts::combine(ctx, survivor);
     pass(ctx, survivor, element);
 }
 

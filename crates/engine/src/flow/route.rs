@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, FlowIndex};
 
-use crate::account::{own_lines, refusals};
+use crate::account::{combined, own_lines, refusals};
 use crate::back;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -30,6 +30,9 @@ type CantChoose = (IncidentCode, String);
 
 /// Leaves an element by the flows that it chooses, or by all of them if it has nothing to choose.
 pub(crate) fn leave(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+    if ctx.state().branch(branch).path.last().is_some_and(|it| it.region.is_some()) {
+        combined::verdicts::combine(ctx, branch);
+    }
     let stays = approval::open_step(ctx, branch, element, false)
         || last_look::leads_away(ctx, branch, element)
         || (ctx.state().account().went_back_by_itself()

@@ -30,6 +30,7 @@ mod places;
 mod renumber;
 mod request;
 mod rule_book;
+mod steps;
 
 pub(crate) use changes::{Change, Occasion, is_digest, kept};
 pub use imported::ImportOrigin;
@@ -68,6 +69,8 @@ struct Seldom {
     waived: BTreeMap<(DebtKind, u64), u64>,
     /// For a step at a node that had visits when it began to wait, the number of the newest.
     late_steps: BTreeMap<LocalId, u32>,
+    /// The parallel runs that a step is about. One of them takes it.
+    step_runs: BTreeMap<LocalId, Vec<LocalId>>,
     /// Work items whose holder has changed since they were reminded.
     handed_on: BTreeSet<LocalId>,
     /// The newest task that was returned to the initiator, whoever has it now.
@@ -229,16 +232,6 @@ impl Account {
     /// Such a move waives every refusal before it.
     pub(crate) fn unnamed_moves(&self) -> [u64; 2] {
         self.unnamed_moves
-    }
-
-    /// The number of visits of its node that a step came too late for.
-    pub(crate) fn visits_before(&self, step: LocalId) -> u32 {
-        self.seldom.as_ref().and_then(|it| it.late_steps.get(&step).copied()).unwrap_or(0)
-    }
-
-    /// False if no temporary step has had a task yet.
-    pub(crate) fn may_have_taken_steps(&self) -> bool {
-        self.seldom.as_ref().is_some_and(|it| !it.late_steps.is_empty())
     }
 
     /// True if a work item has got another holder since it was last reminded.
@@ -432,7 +425,7 @@ impl Instance {
                 }
             }
             TaskEvent::Unclaimed(it) => self.enter_holder(it.task),
-            TaskEvent::StepInserted(it) => self.enter_waiting(it.step, it.inserted.element),
+            TaskEvent::StepInserted(it) => self.enter_step(it.step, &it.inserted),
             _ => {}
         }
     }
@@ -486,19 +479,8 @@ impl Instance {
         }
     }
 
-    /// A step waits for the next token from now on. The visits so far do not owe it.
-    pub(super) fn enter_waiting(&mut self, step: LocalId, node: ElementIndex) {
-        let visits = self.visits_that_stand().into_iter().filter(|(_, it)| it.element == node);
-        if let Some(newest) = visits.map(|(_, it)| it.number).max() {
-            self.account.seldom().late_steps.insert(step, newest);
-        }
-    }
-
-    /// Other tokens may have passed a node while one had its step.
     fn enter_end_of_task(&mut self, task: LocalId) {
-        if let Some(TaskOrigin::Inserted { step }) = self.task(task).map(|it| &it.origin) {
-            self.enter_waiting(*step, self.activities[&task].element);
-        }
+        self.enter_end_of_step(task);
         self.enter_added(task);
     }
 

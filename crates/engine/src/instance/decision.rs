@@ -30,7 +30,7 @@ struct Look<'a> {
 
 impl<'a> Look<'a> {
     fn into(state: &'a Instance, region: LocalId) -> Self {
-        let branches = state.joined(region).collect::<Vec<_>>().into_iter();
+        let branches = Vec::from_iter(state.joined(region).map(|it| state.branch(it))).into_iter();
         Self { branches, visits: [].iter().rev(), found: Vec::new() }
     }
 
@@ -158,14 +158,14 @@ impl Instance {
 
     /// The branches of a region visit that were joined after it. If they all ended separately, all
     /// of them.
-    fn joined(&self, region: LocalId) -> impl Iterator<Item = &Branch> {
+    pub(crate) fn joined(&self, region: LocalId) -> impl Iterator<Item = LocalId> {
         let ids = self.regions.get(&region).into_iter().flat_map(|it| &it.branches);
         let branches = ids.filter_map(|id| Some((*id, self.branches.get(id)?.as_ref())));
         let has_joined = |branch: &Branch| matches!(branch.at, Place::Merged(_));
         let any = branches.clone().any(|it| has_joined(it.1) && !self.has_joined_early(it.0));
         let counting =
             branches.filter(move |it| (!any || has_joined(it.1)) && !self.is_overtaken(it.0));
-        counting.map(|it| it.1)
+        counting.map(|it| it.0)
     }
 
     /// True for a branch that has joined early, if somebody has decided behind that join.
@@ -218,7 +218,7 @@ impl Instance {
     }
 
     /// The same, unless they are only in different rounds of a loop that a condition ends.
-    fn is_of_another_item(&self, other: LocalId, branch: LocalId) -> bool {
+    pub(crate) fn is_of_another_item(&self, other: LocalId, branch: LocalId) -> bool {
         self.are_apart(other, branch, |it| it.total.is_some())
     }
 

@@ -44,6 +44,8 @@ pub struct Model {
     event_starts: BTreeMap<Option<ElementIndex>, Vec<ElementIndex>>,
     /// Variables that some node guards.
     guarded: BTreeSet<String>,
+    /// Those that stand for the decision of a task.
+    verdicts: BTreeSet<String>,
     /// The expressions that can read a decision.
     readers: Vec<Reader>,
     /// Those that can read how a call has ended.
@@ -131,6 +133,12 @@ impl Model {
         let mut model = Self {
             node_forms: node_forms::ReadyNodeForms::of(&definition, limits),
             rule_conditions: definition.rules.iter().filter_map(condition).collect(),
+            verdicts: definition
+                .elements
+                .iter()
+                .filter_map(crate::approval::verdict::name)
+                .map(str::to_owned)
+                .collect(),
             definition,
             feel,
             uel,
@@ -285,6 +293,10 @@ impl Model {
     /// Variables that some node guards.
     pub(crate) fn guarded(&self) -> &BTreeSet<String> {
         &self.guarded
+    }
+
+    pub(crate) fn verdicts(&self) -> &BTreeSet<String> {
+        &self.verdicts
     }
 
     /// True if a node restores variables when the flow returns to it.

@@ -8,8 +8,8 @@ use bpmn::{Approval, Dedupe, ElementIndex, ElementKind, FieldAccess, Mode, Veto}
 
 use super::earlier_work::{self, Passed};
 use super::{Desk, UnitSpec, said_since};
-use crate::account::rests;
 use crate::account::words::EVERY;
+use crate::account::{calls, rests};
 use crate::approval::vote::has_veto;
 use crate::back::rules_of;
 use crate::command::Variables;
@@ -117,11 +117,16 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
                 && it.is_by_initiator
                 && rests::saw(desk.ctx, desk.element, it))
     });
-    (is_unchanged && !has_rejected).then_some(*found)
+    // A payment has used the approval up.
+    let mut way =
+        earlier_work::on_the_way(state, desk.branch).into_iter().map(|it| it.visit(state));
+    let has_paid = way
+        .any(|it| it.gave > vote && it.left > 0 && calls::leads_to_payment(desk.ctx, it.element));
+    (is_unchanged && !has_rejected && !has_paid).then_some(*found)
 }
 
 /// True if an earlier task may not have shown what this one guards: it hid some of that, its mappings have decided
-/// what became of its values, or one of the two has a local variable under a guarded name.
+/// what became of its values, it was about one item of a guarded list, or one of the two has a local variable under a guarded name.
 fn may_show_other_values(desk: &Desk<'_, '_>, rules: &Approval, earlier: ElementIndex) -> bool {
     let (ctx, rights) = (desk.ctx, &rules_of(desk.ctx, earlier).fields);
     let guards = |name: &str| rests::guards(ctx, desk.element, name);
@@ -136,6 +141,11 @@ fn may_show_other_values(desk: &Desk<'_, '_>, rules: &Approval, earlier: Element
         ctx.element(*scope).extras().repeat.is_none()
             && [earlier, desk.element].iter().all(|it| ctx.model.around(*it).any(|it| it == *scope))
     };
+    let is_of_one_item = |scope: ElementIndex| {
+        let made = ctx.model.read_by_runs(scope).into_iter().flat_map(|it| ctx.model.made_of(&it));
+        ctx.model.around(desk.element).all(|it| it != scope)
+            && made.into_iter().any(|it| guards(&it))
+    };
     let scopes = ctx.model.around(earlier).chain(ctx.model.around(desk.element));
     let mut locals =
         scopes.filter(|it| !is_shared(it)).flat_map(|it| model::locals(ctx.element(it)));
@@ -143,6 +153,7 @@ fn may_show_other_values(desk: &Desk<'_, '_>, rules: &Approval, earlier: Element
         matches!(&ctx.element(earlier).kind, ElementKind::UserTask(it) if it.verdict.is_some());
     variables.keys().map(|it| &**it).chain(columns).any(was_hidden)
         || locals.any(|it| guards(it))
+        || ctx.model.around(earlier).skip(1).any(is_of_one_item)
         || ctx.element(earlier).extras().outputs.len() > usize::from(has_verdict)
 }
 

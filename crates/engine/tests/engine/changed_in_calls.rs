@@ -154,3 +154,24 @@ fn a_call_is_not_made_again_for_an_input_that_changes_no_choice() {
     family.child("complete m user=max $amount=80");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn an_input_does_not_stay_old_if_a_person_writes_over_a_result() {
+    let caller = "start s -> c\n<callActivity id=\"c\"><extensionElements>\
+        <zeebe:calledElement processId=\"child\"/><zeebe:ioMapping>\
+        <zeebe:input source=\"=amount &gt; 1000\" target=\"large\"/>\
+        <zeebe:output source=\"=amount\" target=\"amount\"/></zeebe:ioMapping>\
+        </extensionElements></callActivity>\nflow c -> pay\njob pay -> e\nend e";
+    let called = "start s -> k\neval k do==amount-1 result=amount -> m\n\
+        user m who=tom +guarded=amount -> x\nxor x -> f [= large], e default\n\
+        user f who=cfo +guarded=amount -> e\nend e";
+    for (change, wanted) in
+        [("", "pay"), (" $amount=5000", "what the call had made of it stayed old")]
+    {
+        let mut family = Family::of(caller, called);
+        family.members[0].may_stop = true;
+        family.caller("start by=ines $amount=100");
+        family.child(&format!("complete m user=tom{change}"));
+        assert!(family.state().contains(wanted), "{}", family.state());
+    }
+}

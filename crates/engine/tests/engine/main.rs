@@ -38,6 +38,8 @@ mod named_places;
 mod substitutes;
 mod side_branches;
 mod changed_in_calls;
+mod verdict_variables;
+mod one_item;
 mod absences;
 mod imported_files;
 mod ended_calls;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind, Mapping, Repeat};
+use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::{DEPTH_MAX, OF_CALLERS, approved, approved_for_call, approved_in_family};
@@ -112,12 +112,28 @@ pub(crate) fn inputs<'a>(
     ctx: &Ctx<'a>,
     element: ElementIndex,
 ) -> impl Iterator<Item = &'a Mapping> {
-    let source = ctx.element(element);
+    inputs_of(ctx.element(element))
+}
+
+pub(super) fn inputs_of(source: &Element) -> impl Iterator<Item = &Mapping> {
     let of_call = match &source.kind {
         ElementKind::CallActivity(call) => Some(call.own.inputs.iter().chain(&call.inputs)),
         _ => None,
     };
     source.extras().inputs.iter().chain(of_call.into_iter().flatten())
+}
+
+/// The same for its output mappings.
+pub(crate) fn outputs<'a>(
+    ctx: &Ctx<'a>,
+    element: ElementIndex,
+) -> impl Iterator<Item = &'a Mapping> {
+    let source = ctx.element(element);
+    let of_call = match &source.kind {
+        ElementKind::CallActivity(call) => Some(call.outputs.iter().chain(&call.own.outputs)),
+        _ => None,
+    };
+    of_call.into_iter().flatten().chain(&source.extras().outputs)
 }
 
 /// True if a mapping of an element makes a variable of approved values, or if the variable is made of the item of

@@ -93,6 +93,11 @@ pub(crate) fn has_guards(ctx: &Ctx<'_>) -> bool {
     has_own(ctx) || is_any_caller(ctx, &has_own)
 }
 
+/// True if a process has rules, or one that it calls.
+pub(crate) fn has_rules(ctx: &Ctx<'_>, model: &Model) -> bool {
+    is_any_from(ctx, model, &|it| !it.definition().rules.is_empty(), DEPTH_MAX)
+}
+
 /// True if the process that an element calls names a variable, or what it gets of that.
 pub(crate) fn is_named_by_called(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     called_at(ctx, ctx.model, call).is_some_and(|called| {

@@ -7,9 +7,10 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, RequestRule, Text};
 use expr::Value;
 
+use super::below::{self, Origin};
 use super::condition::Condition;
 use super::reach::{self, Stake};
-use crate::account::calls;
+use crate::account::{called, calls, copies};
 use crate::command::{DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate;
@@ -29,6 +30,8 @@ pub(super) struct Binding {
     pub(super) height: usize,
     /// True if the rule is not for this process, unless an expression gives the name of one of its payments.
     pub(super) is_dormant: bool,
+    /// For the rule of a process that its request has called.
+    pub(super) origin: Option<Origin>,
 }
 
 /// The rules of an instance, and what they are read against.
@@ -50,6 +53,7 @@ pub(super) fn earlier_models(ctx: &Ctx<'_>, state: &Instance) -> Vec<(Definition
 /// True if a file has rules for an instance.
 pub(super) fn has_own(ctx: &Ctx<'_>, model: &Model, state: &Instance) -> bool {
     !model.definition().rules.is_empty()
+        || (model.has_calls() && calls::has_rules(ctx, model))
         || state.account().rules().is_some_and(|it| it.is_inherited)
         || (state.parent().is_some() && state.imported().is_some())
         || earlier_models(ctx, state).iter().any(|it| !it.1.definition().rules.is_empty())
@@ -67,6 +71,36 @@ pub(crate) fn inherit(ctx: &mut Ctx<'_>) {
 /// The variables that the rules of an instance read.
 pub(crate) fn names_read(ctx: &Ctx<'_>) -> BTreeSet<String> {
     Force::of(ctx).iter().flat_map(|it| &it.names).map(ToString::to_string).collect()
+}
+
+/// The rules of the processes that an instance has called, and of the others that its callers have.
+fn of_calls(ctx: &Ctx<'_>, callers: &[(Arc<Model>, Instance)]) -> Vec<Binding> {
+    let mut found = if ctx.model.has_calls() { below::bindings(ctx, 0, None) } else { Vec::new() };
+    let mut own = ctx.state();
+    for (height, (_, caller)) in (1..).zip(callers) {
+        let call = own.parent().and_then(|it| caller.activity(it.call)).map(|it| it.branch);
+        let read = |there: &Ctx<'_>| {
+            let mut all = below::bindings(there, height, Some(own.key()));
+            all.retain(|it| it.origin.as_ref().is_none_or(|it| it.concerns(there, call)));
+            all
+        };
+        found.extend(called::inside(ctx, caller.key(), read).unwrap_or_default());
+        own = caller;
+    }
+    found
+}
+
+/// A variable as a branch sees it. If sub-processes around it have a copy under another name, people see that.
+fn seen<'a>(ctx: &'a Ctx<'_>, branch: LocalId, mut name: &'a str) -> Option<&'a Value> {
+    let state = ctx.state();
+    let mut found = state.variable(branch, name);
+    let at = state.branch(branch).path.last().map(|it| it.element);
+    for scope in Vec::from_iter(ctx.model.around(at).skip(1)).into_iter().rev() {
+        let copy = calls::renamed(ctx.model, scope, name);
+        name = copy.filter(|it| !copies::is_computed_in(ctx, scope, it)).unwrap_or(name);
+        found = state.variable(branch, name).or(found);
+    }
+    found
 }
 
 impl Force {
@@ -106,6 +140,7 @@ impl Force {
                             condition,
                             height,
                             is_dormant: false,
+                            origin: None,
                         });
                     }
                 }
@@ -129,9 +164,13 @@ impl Force {
                     condition,
                     height,
                     is_dormant,
+                    origin: None,
                 });
             }
         }
+        let of_calls = of_calls(ctx, &callers);
+        names.extend(of_calls.iter().flat_map(|it| it.condition.names()).cloned());
+        bindings.extend(of_calls);
         Some(Self { bindings, callers, directory, names })
     }
 
@@ -145,8 +184,7 @@ impl Force {
     /// have handed it in under another, and then people see that copy.
     pub(super) fn value(&self, ctx: &Ctx<'_>, branch: Option<LocalId>, name: &str) -> Value {
         let state = ctx.state();
-        let own =
-            |name| branch.map_or_else(|| of_process(state, name), |it| state.variable(it, name));
+        let own = |name| branch.map_or_else(|| of_process(state, name), |it| seen(ctx, it, name));
         let of_callers = || {
             let height = self.callers.iter().position(|it| of_process(&it.1, name).is_some())?;
             let (mut name, mut found) = (name, of_process(&self.callers[height].1, name));
@@ -158,7 +196,8 @@ impl Force {
             }
             found
         };
-        own(name).or_else(of_callers).cloned().unwrap_or(Value::Null)
+        let of_calls = || self.bindings.iter().find_map(|it| it.origin.as_ref()?.values.get(name));
+        own(name).or_else(of_callers).or_else(of_calls).cloned().unwrap_or(Value::Null)
     }
 
     /// The values of a rule's request. If a branch sees other ones, as its own variables or in a called instance,
@@ -169,6 +208,9 @@ impl Force {
         of: &Binding,
         branch: Option<LocalId>,
     ) -> Vec<Variables> {
+        if let Some(origin) = &of.origin {
+            return vec![origin.values.clone()];
+        }
         let request = of.height.checked_sub(1).map_or(ctx.state(), |it| &self.callers[it].1);
         let names = of.condition.names();
         let seen: Variables = names.map(|it| (it.clone(), self.value(ctx, branch, it))).collect();

@@ -44,8 +44,18 @@ pub(super) enum Payer<'a> {
 
 /// A result for each rule that is due at a place.
 pub(super) fn results(ctx: &Ctx<'_>, force: &Force, gate: Gate<'_>) -> Vec<RuleResult> {
+    let is_for_payments = |of: &Binding| of.origin.as_ref().is_some_and(|it| it.is_for_payments);
+    let is_of_others = |of: &Binding| {
+        of.height == 0 && of.origin.as_ref().is_some_and(|it| !it.concerns(ctx, gate.branch))
+    };
     let is_due = |of: &Binding| match (gate.branch, gate.payer) {
-        (None, _) => of.height == 0 && !of.is_dormant && !refusal_path::has_end(ctx, gate.element),
+        _ if is_of_others(of) => false,
+        (None, _) => {
+            of.height == 0
+                && !of.is_dormant
+                && !is_for_payments(of)
+                && !refusal_path::has_end(ctx, gate.element)
+        }
         (Some(branch), Payer::Listeners(phase)) => {
             let listeners = handler::job_types(ctx, gate.element, phase);
             listeners.iter().any(|it| of.pays_by(ctx, branch, it.1))
@@ -62,6 +72,7 @@ pub(super) fn results(ctx: &Ctx<'_>, force: &Force, gate: Gate<'_>) -> Vec<RuleR
             Stake::Free => false,
             Stake::Unsaid => {
                 of.rule.kind != RuleKind::ApproverDoesNotPay
+                    && !is_for_payments(of)
                     && !compensation::is_handler(ctx.state(), branch)
                     && !refusal_path::has_work(ctx, branch, gate.element)
             }
@@ -132,7 +143,11 @@ impl Case<'_> {
         let Self { ctx, force, of, .. } = *self;
         // In a filter, a name may be an entry of the items.
         let may_filter = values.values().any(|it| matches!(it, Value::List(_)));
-        let is_known = |name: &str| may_filter || force.knows(ctx, self.gate.branch, name);
+        let is_known = |name: &str| match &of.origin {
+            _ if may_filter => true,
+            Some(origin) => origin.is_known,
+            None => force.knows(ctx, self.gate.branch, name),
+        };
         let holds = of.condition.holds(values, force.initiator(ctx), ctx.limits);
         holds.filter(|_| of.condition.lacks(&is_known).is_empty())
     }
@@ -191,7 +206,9 @@ impl Case<'_> {
         let is_hers = |it: &&Cast| {
             it.note.for_initiator || initiators.iter().flatten().any(|name| is_by(it, name))
         };
-        distinct(self.approvals().filter(is_hers).map(actor))
+        let is_alone = self.evidence.has_own_skip && self.approvals().next().is_none();
+        let skipped = initiators[0].filter(|_| is_alone);
+        distinct(self.approvals().filter(is_hers).map(actor).chain(skipped))
     }
 
     /// The approvers who have paid, or would.

@@ -21,7 +21,11 @@ pub(crate) fn check(ctx: &Ctx<'_>, new: &Model, indexes: &Renumbering) -> Result
             "a running call would not know the new rules; migrate when it is over".to_owned()
         );
     }
-    for binding in Force::of(ctx).iter().flat_map(|it| &it.bindings).filter(|it| !it.is_dormant) {
+    for binding in Force::of(ctx)
+        .iter()
+        .flat_map(|it| &it.bindings)
+        .filter(|it| !it.is_dormant && it.origin.is_none())
+    {
         let id = &binding.rule.id;
         if let Some(name) =
             binding.condition.names().find(|it| ctx.model.knows(it) && !new.knows(it))

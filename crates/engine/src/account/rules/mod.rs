@@ -1,7 +1,7 @@
 //! The rules that a request must meet, whatever its diagram draws: those of its file, and those of the company.
 //!
 //! They are a part of the last check. [`reach`] says which processes and steps a rule is about, [`force`] which
-//! rules hold for an instance, and [`votes`] who has approved what. [`judge`] compares these, and changes
+//! rules hold for an instance, [`below`] adds those of its calls, and [`votes`] says who has approved what. [`judge`] compares these, and changes
 //! nothing. [`gate`] stops what it finds broken, and [`ways_on`] has what people can do then.
 //!
 //! No move knows about rules, and no rule reads why the flow has come where it is.
@@ -10,6 +10,7 @@ mod condition;
 mod reach;
 mod findings;
 mod force;
+mod below;
 mod votes;
 mod refusal_path;
 mod judge;

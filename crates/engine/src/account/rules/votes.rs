@@ -17,8 +17,8 @@ use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate::INITIATOR;
 use crate::directory::Directory;
-use crate::event::{Capacity, CountedVote, RuleWaived, VoteNoted, VotePart};
-use crate::instance::{ActivityState, ItemState, Measure, Task, Transition, kept};
+use crate::event::{Automatic, Capacity, CountedVote, Done, RuleWaived, VoteNoted, VotePart};
+use crate::instance::{Carried, ItemState, Measure, Task, Transition, kept};
 use crate::key::{Key, LocalId, Millis};
 use crate::{RETURN, approval, is_same_name, people};
 
@@ -43,6 +43,8 @@ pub(super) struct Cast {
 pub(super) struct Evidence {
     pub(super) casts: Vec<Cast>,
     pub(super) waivers: Vec<Arc<RuleWaived>>,
+    /// True if `onSelf` has counted a place of the initiator as approved.
+    pub(super) has_own_skip: bool,
 }
 
 impl Evidence {
@@ -78,16 +80,14 @@ impl Evidence {
             cast(ctx, force, branch, task, vote)
                 .filter(|it| !is_beside || !it.approves || it.pays.contains(&true))
         };
-        let mut children = Vec::new();
         for spot in account::current(ctx.model.definition(), state, None) {
             let visit = spot.visit(state);
             let task = visit.done.as_ref().and_then(|it| it.vote.as_deref());
             let casts = visit.decided.iter().filter_map(|it| cast(spot.branch, task, it));
             self.casts
                 .extend(casts.map(|it| Cast { is_of_another_run: is_apart(spot.branch), ..it }));
-            let broken_off = state.account().broken_off(visit).map(|it| it.child);
-            children
-                .extend(visit.called.iter().copied().chain(broken_off).map(|it| (it, spot.branch)));
+            self.has_own_skip |=
+                !is_apart(spot.branch) && visit.done.as_deref().is_some_and(is_own_skip);
         }
         for (id, open) in state.activities().having(Measure::Tasks) {
             let votes = state.votes_of(*id);
@@ -95,22 +95,26 @@ impl Evidence {
             self.casts
                 .extend(casts.map(|it| Cast { is_of_another_run: is_apart(open.branch), ..it }));
         }
-        for (_, open) in state.activities().having(Measure::Calls) {
-            if let ActivityState::Call(call) = &open.state {
-                children.extend(call.child.map(|it| (it, open.branch)));
-            }
-        }
         let is_unchanged = |(name, then): (&Arc<str>, &Value)| {
             of_process(state, name).map_or(Value::Null, kept) == *then
         };
         let waivers = state.account().rules().into_iter().flat_map(|it| &it.waivers);
         self.waivers.extend(waivers.filter(|it| it.data.iter().all(is_unchanged)).cloned());
-        for (child, branch) in children.into_iter().filter(|it| Some(it.0) != read) {
+        for (child, call) in called::instances(ctx).into_iter().filter(|it| Some(it.0) != read) {
             called::inside(ctx, child, |there| {
-                self.add(there, force, (None, is_apart(branch)), None)
+                self.add(there, force, (None, is_apart(call.branch)), None)
             });
         }
     }
+}
+
+fn is_own_skip(done: &Done) -> bool {
+    let carried =
+        done.vote.iter().flat_map(|it| it.items.values()).filter_map(|it| match &it.state {
+            ItemState::Decided { carried, .. } => carried.as_ref().and_then(Carried::automatic),
+            _ => None,
+        });
+    done.automatic.iter().chain(carried).any(|it| *it == Automatic::Initiator)
 }
 
 /// None for what is neither an approval nor a refusal: an opinion, the request itself, an import without a verdict.
@@ -252,6 +256,8 @@ pub(crate) struct Voter<'o> {
     pub(super) element: ElementIndex,
     opened_at: Millis,
     meant_for: Option<String>,
+    /// Who has added the person, or has inserted their step.
+    asked_by: Option<String>,
     pub(super) is_step: bool,
 }
 
@@ -260,6 +266,8 @@ impl<'o> Voter<'o> {
     pub(crate) fn of(ctx: &Ctx<'_>, item: LocalId, operator: &'o Operator) -> Self {
         let (task, found) = ctx.state().item(item).expect("the caller has found it");
         let open = &ctx.state().activities()[&task];
+        let step =
+            approval::step_of(ctx.state(), task).and_then(|it| ctx.state().inserted().get(&it));
         Self {
             operator,
             item,
@@ -267,6 +275,7 @@ impl<'o> Voter<'o> {
             element: open.element,
             opened_at: open.opened_at,
             meant_for: found.substituted_from.clone(),
+            asked_by: found.added.as_ref().map(|it| &it.by).or(step.map(|it| &it.by)).cloned(),
             is_step: approval::step_of(ctx.state(), task).is_some(),
         }
     }
@@ -285,6 +294,7 @@ impl<'o> Voter<'o> {
             handed.unwrap_or(
                 meant_for == Some(initiator) || is_back(user) || meant_for.is_some_and(is_back),
             ) || stands_in(initiator, state.started_at())
+                || self.asked_by.as_deref() == Some(initiator)
         });
         let branch = Some(self.branch).filter(|it| state.branches().contains_key(it));
         let value = |name: &Arc<str>| (name.clone(), kept(&force.value(ctx, branch, name)));

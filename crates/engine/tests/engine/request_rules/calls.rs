@@ -59,3 +59,48 @@ fn a_called_process_ends_without_the_approvals_that_the_company_wants_of_its_cal
     family.child(&format!("{company}; complete b user=bob"));
     assert_eq!(Vec::from_iter(family.members.iter().map(place)), ["e: cfo broken", "completed"]);
 }
+
+/// The called process has the rule, and Fay or Bob decides there. Its caller pays however it ends.
+fn paid_by_the_caller(rule: &str, end: &str, event: &str) -> Family {
+    let caller =
+        format!("start s -> c\nCALL\nflow c -> pay\n{event}\njob pay pays=true -> e\nend e");
+    Family::start(&caller, &format!("{rule}\nstart s -> b\nuser b users=fay,bob -> e\nend e {end}"))
+}
+
+#[test]
+fn the_rule_of_a_call_holds_however_that_ends() {
+    let of_payments = RULE.replace("kind=approval", "kind=approval_before_payment");
+    for (rule, end, event) in [
+        (RULE, "error=X", "boundary t on=c error=X -> pay"),
+        (RULE, "escalation=X", "boundary t on=c escalation=X -> pay"),
+        (&of_payments, "", ""),
+    ] {
+        let mut family = paid_by_the_caller(rule, end, event);
+        family.child("complete b user=fay");
+        assert_eq!(place(&family.members[0]), "pay", "{end}");
+
+        for way_on in [
+            "insert before=pay who=fay user=root groups=admin reason=so; complete pay user=fay",
+            "waive cfo user=zed reason=so",
+        ] {
+            let mut family = paid_by_the_caller(rule, end, event);
+            family.child("complete b user=bob");
+            assert_eq!(place(&family.members[0]), "pay: cfo broken", "{end}");
+            family.caller(&format!("{way_on}; complete-job pay"));
+            assert_eq!(family.state(), "completed e", "{end}");
+        }
+    }
+    let mut family = paid_by_the_caller(RULE, "", "boundary t on=c duration=PT1H -> pay");
+    family.caller("wait 3600000");
+    assert_eq!(place(&family.members[0]), "pay: cfo broken");
+}
+
+#[test]
+fn the_rule_of_a_rejected_call_leaves_the_way_of_its_refusal_free() {
+    let caller = "start s -> c\nCALL\nflow c -> e\nboundary t on=c error=rejected -> mail\n\
+                  job mail -> e\nend e";
+    let mut family = Family::start(caller, &format!("{RULE}\n{PAYS}"));
+    family.child("complete b user=bob decision=reject");
+    family.caller("complete-job mail");
+    assert_eq!(family.state(), "completed e");
+}

@@ -114,3 +114,36 @@ fn a_condition_that_is_neither_true_nor_false_stops_the_request() {
     let misspelt = file.replace("amount~>~50000", "contry~=~\"US\"");
     cases(&misspelt, &[("complete a user=ann $country=US", "e: cfo unknown")]);
 }
+
+#[test]
+fn a_rule_follows_a_renamed_copy() {
+    let file = |inside: &str, behind: &str| {
+        format!(
+            "{CFO}\nstart s -> p\nsub p -> {behind} {{\n<extensionElements><zeebe:ioMapping>\
+             <zeebe:input source=\"=amount\" target=\"sum\"/>\
+             <zeebe:output source=\"=sum\" target=\"amount\"/></zeebe:ioMapping></extensionElements>\n\
+             start ps -> a\nuser a users=fay,ann -> {inside}\nend pe\n}}\n{PAY}"
+        )
+    };
+    let mut driver = before_start(&file("early\njob early -> pe", "pay"));
+    let raised = "start by=ines $amount=100; complete a user=ann $sum=90000";
+    assert_eq!(run(&mut driver, raised), "early: cfo broken");
+    assert_eq!(run(&mut started(&file("pe", "pay")), "complete a user=fay $sum=80000"), "pay");
+}
+
+#[test]
+fn the_initiator_approves_neither_by_adding_somebody_nor_by_a_skip() {
+    let file =
+        |tasks: &str| format!("rule id=own kind=not_initiator\nstart s -> a\n{tasks}\n{PAY}");
+    let added = "add a user=ines who=bob at=before; complete a user=bob; complete a user=ann";
+    assert_eq!(
+        run(&mut started(&file("user a who=ines,ann -> pay")), added),
+        "pay: own broken +ann -bob"
+    );
+    assert_eq!(
+        place(&started(&file("user a who=ines +onSelf=skip -> pay"))),
+        "pay: own broken -ines"
+    );
+    let with_ann = file("user a who=ines +onSelf=skip -> b\nuser b who=ann -> pay");
+    assert_eq!(run(&mut started(&with_ann), "complete b user=ann"), "pay");
+}

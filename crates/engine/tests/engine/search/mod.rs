@@ -10,10 +10,10 @@ use std::collections::BTreeSet;
 use engine::search::{Bounds, Cast, Explored, search};
 use engine::{Library, NoLibrary};
 
-use self::processes::{CALLS, FORKS, LOOPS, Process, SEQUENCES, VOTES, Variant};
+use self::processes::{CALLS, FORKS, JOINS, LOOPS, Process, SEQUENCES, VOTES, Variant};
 use crate::support::variables;
 
-/// Each of the five families has to bring its fifth.
+/// Each family has to bring a fifth.
 const STATES_MIN: usize = 200_000 / 5;
 const LONG_STATES_MIN: usize = 20_000_000 / 5;
 
@@ -82,6 +82,11 @@ fn a_fork_approves_only_what_was_earned() {
 }
 
 #[test]
+fn joins_in_stages_approve_only_what_was_earned() {
+    assert!(family(JOINS).contains("return"));
+}
+
+#[test]
 fn a_vote_approves_only_what_was_earned() {
     assert!(family(VOTES).contains("deadline"));
 }
@@ -124,6 +129,12 @@ fn long_search_of_sequences() {
 #[ignore = "millions of states"]
 fn long_search_of_forks() {
     long_family(FORKS);
+}
+
+#[test]
+#[ignore = "millions of states"]
+fn long_search_of_joins() {
+    long_family(JOINS);
 }
 
 #[test]

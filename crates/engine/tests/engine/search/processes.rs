@@ -1,4 +1,4 @@
-//! The small processes that are searched, in five families. The amount is 100 or 900.
+//! The small processes that are searched, in families. The amount is 100 or 900.
 //!
 //! `GUARD` stands for `guarded="amount"` or for nothing, and such a process is searched both ways.
 //! `CALL` is a call activity `c` that hands all variables in and out.
@@ -132,6 +132,60 @@ pub(super) const FORKS: &[Process] = &[
          end e outcome=paid
          end other outcome=checked
          end no outcome=refused rejected",
+    ),
+];
+
+/// Forks whose branches do not all meet at one join.
+pub(super) const JOINS: &[Process] = &[
+    alone(
+        "joins in two stages",
+        "start s -> f
+         and f -> a, b, c
+         user a assignee=ann GUARD back.outOfParallel=true -> first
+         user b assignee=bob -> first
+         and first -> j
+         user c assignee=cy back.outOfParallel=true -> j
+         and j -> x
+         xor x -> no [= decision = \"reject\" or decision = \"rejected\"], pay default
+         job pay -> e
+         end e outcome=paid
+         end no outcome=refused rejected",
+    ),
+    alone(
+        "approver between two joins",
+        "start s -> f
+         and f -> a, w, b
+         user a assignee=ann GUARD -> first
+         job w -> first
+         and first -> c
+         user c assignee=cy back.outOfParallel=true -> j
+         user b assignee=bob -> j
+         and j -> pay
+         job pay -> e
+         end e",
+    ),
+    alone(
+        "branches that cross",
+        "start s -> f
+         and f -> a, g
+         user a assignee=ann GUARD -> first
+         and g -> b, c
+         user b assignee=bob back.outOfParallel=true -> first
+         and first -> j
+         user c assignee=cy -> j
+         and j -> pay
+         job pay -> e
+         end e",
+    ),
+    alone(
+        "branches by amount",
+        "start s -> f
+         or f -> a [= amount > 500], b [= amount > 0]
+         user a assignee=ann GUARD -> j
+         user b assignee=bob back.outOfParallel=true -> j
+         or j -> pay
+         job pay -> e
+         end e",
     ),
 ];
 
@@ -275,7 +329,7 @@ pub(super) struct Variant {
 
 /// The variant with this name, of any family.
 pub(super) fn variant(name: &str) -> Variant {
-    let all = [SEQUENCES, FORKS, VOTES, CALLS, LOOPS].into_iter().flatten();
+    let all = [SEQUENCES, FORKS, JOINS, VOTES, CALLS, LOOPS].into_iter().flatten();
     let named = all.filter(|it| name.starts_with(it.name));
     named.flat_map(Process::variants).find(|it| it.name == name).expect("a process of that name")
 }

@@ -1,0 +1,244 @@
+//! A variable that `quorate:verdict` binds stands for decisions, as `decision` does. But it is stored, so whoever
+//! wrote last would win, and a value would outlive its task. So it is set anew where several decisions come
+//! together, and a branch reads only what was decided on its own way.
+
+use std::collections::BTreeSet;
+
+use bpmn::{ElementIndex, ElementKind, Repeat};
+use expr::Value;
+
+use super::{weight_at, word_at};
+use crate::account::weight::Weight;
+use crate::account::{called, calls, choices, interrupted, words};
+use crate::approval::verdict;
+use crate::back::Spot;
+use crate::command::Variables;
+use crate::ctx::Ctx;
+use crate::instance::{Holder, Instance, Visit};
+use crate::key::LocalId;
+use crate::{REJECT, is_refusal, model};
+
+/// What one task has made of a variable.
+struct Say {
+    rank: Rank,
+    /// Null if an event has ended the task.
+    value: Value,
+    /// When the task, or the call around it, was over.
+    at: u64,
+}
+
+/// Of several says, the highest counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// True if it is no plain yes.
+    Word(Weight, bool),
+    Undecided,
+    /// True for `reject`.
+    Refusal(Weight, bool),
+}
+
+impl Say {
+    fn is_yes(&self) -> bool {
+        matches!(self.rank, Rank::Word(_, false))
+    }
+}
+
+/// Branches have joined, or runs or a sub-process have ended. Each variable gets the say that counts for all.
+pub(crate) fn combine(ctx: &mut Ctx<'_>, branch: LocalId) {
+    let found = names(ctx).into_iter().filter_map(|name| {
+        let mut says = last_says(ctx, branch, &name);
+        says.retain(|it| it.rank != Rank::Undecided);
+        let differ = says.len() > 1 && !says.iter().all(Say::is_yes);
+        let say = says.into_iter().max_by_key(|it| it.rank).filter(|_| differ)?;
+        (ctx.state().variable(branch, &name) != Some(&say.value)).then(|| (name.into(), say.value))
+    });
+    let found = Variables::from_iter(found);
+    if !found.is_empty() {
+        ctx.set_variables(branch, &found);
+    }
+}
+
+/// The bound variables of the process, and what its calls may hand back of those of the called ones.
+fn names(ctx: &Ctx<'_>) -> BTreeSet<String> {
+    let mut names = ctx.model.verdicts().clone();
+    for call in choices::all(ctx).take_while(|_| ctx.model.has_calls()) {
+        let called = ctx.state().account().called(call).and_then(|it| ctx.library.model(it));
+        if let Some(called) = called.filter(|it| !it.verdicts().is_empty()) {
+            names.extend(called.verdicts().iter().cloned());
+            names.extend(calls::outputs(ctx, call).filter_map(|it| it.target.first().cloned()));
+        }
+    }
+    names
+}
+
+/// What a branch reads in the place of a stored value that is not about its way. None if it reads that value,
+/// and null if it has none.
+pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> {
+    let state = ctx.state();
+    let stored = ctx.model.verdicts().contains(name).then(|| state.variable(branch, name))??;
+    let says = last_says(ctx, branch, name);
+    let is_shared = !matches!(state.holder_of(branch, name), Some(Holder::Branch(_)));
+    let is_of_other_item = || {
+        is_shared && writer(ctx, name).is_some_and(|it| state.is_of_another_item(it.branch, branch))
+    };
+    let Some(say) = says.into_iter().max_by_key(|it| it.rank) else {
+        return (is_of_other_item() && !is_set_on_way(ctx, branch, name)).then_some(Value::Null);
+    };
+    let is_left_over = || {
+        let is_bound = |at: ElementIndex| binds(ctx, at, name);
+        let refuses =
+            |at| verdict::variable(ctx.element(at), REJECT).is_some_and(|it| it.1 == *stored);
+        let vote = state.writer_of(name).map(|it| it.vote);
+        !choices::all(ctx).any(|it| is_bound(it) && refuses(it))
+            && (!state.has_changed_since_start(name)
+                || writer(ctx, name).is_some()
+                || state
+                    .decisions()
+                    .iter()
+                    .any(|it| Some(it.revision) == vote && is_bound(it.element)))
+    };
+    let is_overwritten = || {
+        let mut way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+        let has_read = |it: &Visit| it.decision.iter().any(|it| it.inputs.contains_key(name));
+        state.was_set_by_person(name) && !way.any(|it| it.gave >= say.at && has_read(it))
+    };
+    let counts = match say.rank {
+        Rank::Undecided => is_left_over(),
+        _ => is_of_other_item() || (!say.is_yes() && is_overwritten()),
+    };
+    counts.then_some(say.value)
+}
+
+fn binds(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+    verdict::name(ctx.element(element)) == Some(name)
+}
+
+/// The visit of a task or call whose say is the stored value, if that stands.
+fn writer(ctx: &Ctx<'_>, name: &str) -> Option<Spot> {
+    let state = ctx.state();
+    let (at, vote) = (state.changed_at(name), state.writer_of(name).map(|it| it.vote));
+    let way = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
+    way.into_iter().find(|spot| {
+        let visit = spot.visit(state);
+        let has_written = visit.decided.iter().any(|it| Some(it.revision) == vote)
+            || (visit.gave..visit.left).contains(&at);
+        has_written && !says_at(ctx, visit, name).is_empty()
+    })
+}
+
+/// True if the file or a worker has set a variable on the way to a branch, perhaps to the value that it had.
+fn is_set_on_way(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
+    let state = ctx.state();
+    let mut way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    way.any(|it| sets(ctx, it, name))
+}
+
+fn sets(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    let answer = ctx.state().effects().get((visit.element, visit.number));
+    visit.left > 0
+        && !binds(ctx, visit.element, name)
+        && (model::results(ctx.element(visit.element)).any(|it| it == name)
+            || answer.is_some_and(|it| it.answered.contains(name)))
+}
+
+/// The says that make a variable for a branch: the last on its way, and those of the branches and runs that have come
+/// together since. None lies behind a step that sets the variable itself.
+///
+/// Forks in a loop may be nested as deep as the loop is long, so there is no recursion.
+fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
+    let (state, mut found) = (ctx.state(), Vec::new());
+    let has_a_part = |visit: &Visit| {
+        binds(ctx, visit.element, name)
+            || !visit.called.is_empty() && !says_at(ctx, visit, name).is_empty()
+    };
+    // Each has the end of its path, whether it is around the branch, and whether an event has ended it.
+    let mut todo = vec![(branch, usize::MAX, true, false)];
+    while let Some((own, end, is_around, is_cut_off)) = todo.pop() {
+        let path = &state.branch(own).path;
+        let last = path.iter().enumerate().take(end).rev().find(|(index, visit)| {
+            let is_cut_off = is_cut_off || has_event(ctx, own, *index);
+            let mut inside =
+                state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1);
+            let counts = |it: &Visit| {
+                has_a_part(it) && (is_cut_off || it.done.is_some() || !it.called.is_empty())
+            };
+            counts(visit) || sets(ctx, visit, name) || inside.any(counts)
+        });
+        let since = last.map_or(0, |it| it.0);
+        let joined =
+            state.early_joins().filter(|it| it.1.0 == own && (since..end).contains(&it.1.1));
+        todo.extend(joined.filter(|_| is_around).map(|it| (it.0, usize::MAX, false, is_cut_off)));
+        let Some((index, visit)) = last else {
+            let region = state.branch(own).region;
+            let parent = state.region(region).parent.filter(|_| is_around);
+            todo.extend(parent.map(|it| (it, state.passed_before(region), true, false)));
+            continue;
+        };
+        let is_cut_off = is_cut_off || has_event(ctx, own, index);
+        let inner = inner_branches(ctx, visit, &has_a_part);
+        if inner.is_empty()
+            || (!state.forks_at(visit) && (visit.done.is_some() || sets(ctx, visit, name)))
+        {
+            let is_undecided = binds(ctx, visit.element, name) && visit.done.is_none();
+            let undecided = Say { rank: Rank::Undecided, value: Value::Null, at: visit.gave };
+            found.extend(
+                says_at(ctx, visit, name).into_iter().chain(is_undecided.then_some(undecided)),
+            );
+        } else {
+            todo.extend(inner.into_iter().map(|it| (it, usize::MAX, false, is_cut_off)));
+        }
+    }
+    found
+}
+
+fn has_event(ctx: &Ctx<'_>, branch: LocalId, index: usize) -> bool {
+    interrupted::event_behind(ctx, Spot { branch, index }).is_some()
+}
+
+/// The branches in a visit that count behind it, if any has a part in a variable. Of a loop, that is the last such
+/// round.
+fn inner_branches(
+    ctx: &Ctx<'_>,
+    visit: &Visit,
+    has_a_part: &dyn Fn(&Visit) -> bool,
+) -> Vec<LocalId> {
+    let state = ctx.state();
+    let mut found = Vec::from_iter(visit.region.into_iter().flat_map(|it| state.joined(it)));
+    found.retain(|it| {
+        let path = &state.branch(*it).path;
+        let inside = state.visits_in(path.iter().filter_map(|it| it.region).collect());
+        path.iter().chain(inside.into_iter().map(|it| it.1)).any(has_a_part)
+    });
+    let is_round = |it: &LocalId| state.branch(*it).path[0].element == visit.element;
+    if matches!(ctx.element(visit.element).extras().repeat, Some(Repeat::Loop { .. }))
+        && found.iter().all(is_round)
+    {
+        found.drain(..found.len().saturating_sub(1));
+    }
+    found
+}
+
+/// The say of a decided task, or those that a call has handed back.
+fn says_at(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Vec<Say> {
+    let source = ctx.element(visit.element);
+    let (ElementKind::CallActivity(call), Some(child)) = (&source.kind, visit.called.last()) else {
+        let word = word_at(visit);
+        let own = verdict::after(source, word).filter(|it| &*it.0 == name && visit.done.is_some());
+        let rank = || match is_refusal(word) {
+            true => Rank::Refusal(weight_at(ctx, visit), word == REJECT),
+            false => Rank::Word(weight_at(ctx, visit), !words::is_yes(word)),
+        };
+        return Vec::from_iter(own.map(|(_, value)| Say { rank: rank(), value, at: visit.gave }));
+    };
+    let comes_back = |own: &&String| {
+        let mut outputs = calls::outputs(ctx, visit.element);
+        (*own == name && called::takes_all(source, call))
+            || outputs.any(|it| it.target == [name] && ctx.model.copies(it, own))
+    };
+    let read = |there: &Ctx<'_>| {
+        let own = names(there);
+        Some(last_says(there, Instance::ROOT_BRANCH, own.iter().find(comes_back)?))
+    };
+    let says = called::inside(ctx, *child, read).flatten().into_iter().flatten();
+    says.map(|it| Say { at: visit.gave, ..it }).collect()
+}

@@ -1,0 +1,71 @@
+//! What people do about one item or one payment does not count for another.
+
+use crate::one_account::Family;
+
+/// Tom and Uma each check their item at `m`, and then the CFO decides it.
+fn items(cfo: &str) -> Family {
+    let process = format!(
+        "start s -> p\nsub p -> e {{\n<multiInstanceLoopCharacteristics \
+         quorate:collection=\"= items\" quorate:elementVariable=\"it\"/>\nstart ps -> m\n\
+         user m who==it -> a\nuser a who=cfo {cfo} -> pay\njob pay pays=true -> pe\nend pe\n}}\nend e"
+    );
+    let mut family = Family::of(&process, "start s -> e\nend e");
+    family.caller("start by=ines $items=[\"tom\",\"uma\"]");
+    family
+}
+
+/// Who has open work, in the order in which it was given.
+fn holders(family: &Family) -> Vec<&str> {
+    let instance = &family.members[0].instance;
+    let tasks = instance.activities().keys().filter_map(|it| instance.task(*it));
+    tasks.flat_map(|it| it.open_items()).filter_map(|it| it.1.owner()).collect()
+}
+
+#[test]
+fn a_temporary_step_waits_for_the_run_of_its_author() {
+    let mut family = items("");
+    family.caller("insert before=a who=law user=tom; complete #16 user=uma");
+    assert_eq!(holders(&family), ["tom", "cfo"]);
+    family.caller("complete a user=cfo; complete m user=tom");
+    assert_eq!(holders(&family), ["law"]);
+    family.caller("complete a user=law; complete a user=cfo");
+    assert_eq!(family.members[0].nodes(), ["pay"]);
+    assert!(family.members[0].instance.incidents().is_empty());
+}
+
+#[test]
+fn a_temporary_step_comes_again_in_the_run_that_it_has_rejected() {
+    let mut family = items("+onReject=m");
+    family
+        .caller("insert before=a who=law user=root groups=admin reason=so; complete #11 user=tom");
+    family.caller("complete a user=law decision=reject; complete #16 user=uma");
+    assert_eq!(holders(&family), ["tom", "cfo"]);
+    family.caller("complete m user=tom");
+    assert_eq!(holders(&family), ["cfo", "law"]);
+}
+
+#[test]
+fn the_approval_of_one_item_does_not_pass_a_guard_of_the_list() {
+    let process = "start s -> p\nsub p -> z {\n<multiInstanceLoopCharacteristics \
+        quorate:collection=\"= items\" quorate:elementVariable=\"it\"/>\nstart ps -> x\n\
+        xor x -> a [= it > 1000], pe default\nuser a who=cfo +guarded=it -> pe\nend pe\n}\n\
+        user z who=cfo +dedupe=all +guarded=items -> pay\njob pay -> e\nend e";
+    let mut family = Family::of(process, "start s -> e\nend e");
+    family.caller("start by=ines $items=[5000,100]; complete a user=cfo");
+    assert_eq!(family.state(), "z");
+}
+
+#[test]
+fn a_payment_uses_an_approval_up() {
+    for (pays, wanted) in [("pays=true", "f"), ("", "pay")] {
+        let process = format!(
+            "start s -> m\nuser m who=tom -> f\nuser f who=fay +dedupe=all -> pay\n\
+             job pay {pays} -> x\nxor x -> m [= amount > 0], e default\nend e"
+        );
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.caller(
+            "complete m user=tom; complete f user=fay; complete-job pay; complete m user=tom",
+        );
+        assert_eq!(family.state(), wanted);
+    }
+}

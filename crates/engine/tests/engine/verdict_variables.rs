@@ -1,0 +1,150 @@
+//! A variable that stands for a decision says what was decided on the way, whoever has written it last.
+
+use crate::one_account::Family;
+
+const LINES: &str = "xor x -> pay [= ok = true], no default\njob pay pays=true -> e\n\
+                     end e outcome=paid\nend no outcome=refused rejected";
+const HOUR: &str = "wait 3600000";
+
+/// A task that binds `ok`, with more of its extensions.
+fn bound(id: &str, user: &str, more: &str) -> String {
+    format!(
+        "<userTask id=\"{id}\" camunda:assignee=\"{user}\"><extensionElements>\
+         <quorate:verdict variable=\"ok\"/>{more}</extensionElements></userTask>"
+    )
+}
+
+fn runs(is_sequential: bool) -> String {
+    format!(
+        "<multiInstanceLoopCharacteristics isSequential=\"{is_sequential}\" \
+         quorate:collection=\"= people\" quorate:elementVariable=\"who\"/>"
+    )
+}
+
+/// Ann or Bob decides, and a refusal only sends a mail.
+fn with_mail(user: &str) -> String {
+    format!(
+        "start ps -> a\n{}\nflow a -> y\nxor y -> mail [= ok = false], pe default\n\
+         job mail -> pe\nend pe",
+        bound("a", user, "")
+    )
+}
+
+fn started(process: &str, called: &str) -> Family {
+    let mut family = Family::of(process, called);
+    family.caller("start by=ines $people=[\"ann\",\"bob\"]");
+    family
+}
+
+fn ends(process: &str, acts: &str) -> String {
+    let mut family = started(process, "start s -> e\nend e");
+    family.caller(acts);
+    family.state()
+}
+
+#[test]
+fn an_event_that_ends_a_task_leaves_no_earlier_approval() {
+    let late = format!(
+        "{}\nflow b -> x\nboundary t on=b duration=PT1H -> x\n{LINES}",
+        bound("b", "bob", "")
+    );
+    let behind_ann = format!("start s -> a\n{}\nflow a -> b\n{late}", bound("a", "ann", ""));
+    assert_eq!(ends(&behind_ann, &format!("complete a user=ann; {HOUR}")), "rejected refused");
+    assert_eq!(ends(&behind_ann, "complete a user=ann; complete b user=bob"), "pay");
+
+    let mut family = Family::of(&format!("start s -> b\n{late}"), "start s -> e\nend e");
+    family.caller(&format!("start by=ines $ok=true; {HOUR}"));
+    assert_eq!(family.state(), "rejected refused");
+
+    let by_default = format!("start s -> k\neval k do==true result=ok -> b\n{late}");
+    assert_eq!(ends(&by_default, HOUR), "pay");
+}
+
+#[test]
+fn a_run_does_not_read_the_verdict_of_another() {
+    let process = format!(
+        "start s -> p\nsub p -> e {{\n{}\nstart ps -> g\nxor g -> a [= who = \"ann\"], x default\n\
+         {}\nflow a -> x\nxor x -> pay [= ok = true], more default\njob pay pays=true -> pe\n\
+         user more who=cfo -> pe\nend pe\n}}\nend e",
+        runs(true),
+        bound("a", "ann", "")
+    );
+    assert_eq!(ends(&process, "complete a user=ann; complete-job pay"), "more");
+}
+
+#[test]
+fn one_refusal_counts_for_all_runs_of_a_sub_process() {
+    let process = format!(
+        "start s -> p\nsub p -> x {{\n{}\n{}\n}}\n{LINES}",
+        runs(true),
+        with_mail("${who}")
+    );
+    let refused = "complete a user=ann decision=reject; complete-job mail; complete a user=bob";
+    assert_eq!(ends(&process, refused), "rejected refused");
+    assert_eq!(ends(&process, "complete a user=ann; complete a user=bob"), "pay");
+}
+
+#[test]
+fn one_refusal_counts_for_all_calls() {
+    let call = |id: &str, more: &str| {
+        format!(
+            "<callActivity id=\"{id}\" calledElement=\"child\"><extensionElements>\
+             <camunda:out source=\"ok\" target=\"ok\"/></extensionElements>{more}</callActivity>"
+        )
+    };
+    let (c, d) = (call("c", ""), call("d", ""));
+    let beside =
+        format!("start s -> f\nand f -> c, d\n{c}\n{d}\nflow c -> j\nflow d -> j\nand j -> x");
+    let repeated = format!("start s -> c\n{}\nflow c -> x", call("c", &runs(false)));
+    for caller in [beside, repeated] {
+        for (first, wanted) in
+            [("", "pay"), (" decision=reject; complete-job mail", "rejected refused")]
+        {
+            let mut family = started(&format!("{caller}\n{LINES}"), &with_mail("ann"));
+            family.run(1, &format!("complete a user=ann{first}"));
+            family.run(2, "complete a user=ann");
+            assert_eq!(family.state(), wanted, "{caller}");
+        }
+    }
+}
+
+#[test]
+fn each_run_of_a_task_collects_its_own_verdict() {
+    let process = "start s -> a\n<userTask id=\"a\"><extensionElements>\
+        <zeebe:assignmentDefinition assignee=\"=who\"/><quorate:verdict variable=\"ok\"/>\
+        <quorate:approval onReject=\"line\"/></extensionElements>\
+        <multiInstanceLoopCharacteristics isSequential=\"true\"><extensionElements>\
+        <zeebe:loopCharacteristics inputCollection=\"=people\" inputElement=\"who\" \
+        outputCollection=\"votes\" outputElement=\"=ok\"/></extensionElements>\
+        </multiInstanceLoopCharacteristics></userTask>\nflow a -> x\n\
+        xor x -> split [= list contains(votes, true) and ok = false], e default\n\
+        user split who=cfo -> e\nend e";
+    assert_eq!(ends(process, "complete a user=ann decision=reject; complete a user=bob"), "split");
+}
+
+#[test]
+fn a_listener_can_hold_an_approval_back_but_lifts_no_refusal() {
+    for listener in ["taskListener event=\"complete\"", "executionListener event=\"end\""] {
+        let task = bound("a", "ann", &format!("<camunda:{listener} class=\"x.Limit\"/>"));
+        let process = format!("start s -> a\n{task}\nflow a -> x\n{LINES}");
+        assert_eq!(ends(&process, "complete a user=ann; complete-job a"), "pay");
+        for (word, answer) in [("approve", false), ("reject", true)] {
+            let acts = format!("complete a user=ann decision={word}; complete-job a $ok={answer}");
+            assert!(ends(&process, &acts).starts_with("rejected"), "{acts}");
+        }
+    }
+}
+
+#[test]
+fn nobody_writes_over_a_word_before_its_line() {
+    let task = bound("a", "ann", "").replace("\"ok\"", "\"ok\" approve=\"Y\" reject=\"N\"");
+    let process = format!(
+        "start s -> a\n{task}\nflow a -> b\nuser b assignee=ines -> x\n\
+         xor x -> amend [= ok = \"R\"], pay [= ok = \"Y\"]\nuser amend assignee=ines -> a\n\
+         job pay -> e\nend e"
+    );
+    assert_eq!(
+        ends(&process, "complete a user=ann $ok=\"R\"; complete b user=ines $ok=\"Y\""),
+        "amend"
+    );
+}
