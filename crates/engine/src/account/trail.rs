@@ -20,7 +20,8 @@ use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES, Visit};
 use crate::model::Role;
 use crate::model::readers::Reader;
 
-/// The variables that were computed from one refusal, and not changed since.
+/// The variables that were computed from one refusal, and not changed since. A verdict variable is kept after a change,
+/// because it gets the refusal back behind a join or in its own run.
 #[derive(Default)]
 pub(super) struct Trail(BTreeMap<Arc<str>, Computed>);
 
@@ -28,6 +29,7 @@ struct Computed {
     since: u64,
     /// Its value after the refusal, then after each other result. Empty if they are not known.
     values: Vec<expr::Value>,
+    has_changed: bool,
 }
 
 impl Trail {
@@ -43,12 +45,14 @@ impl Trail {
             let is_replaced = it.since < at
                 && at < visit.gave
                 && state.variable(spot.branch, name) != it.values.first();
-            !is_replaced && !state.account().was_changed(name, it.since, visit.gave)
+            it.has_changed |=
+                is_replaced || state.account().was_changed(name, it.since, visit.gave);
+            !it.has_changed || ctx.model.verdicts().contains(&**name)
         });
     }
 
     pub(super) fn feeds(&self, reader: &Reader) -> bool {
-        reader.computed.iter().any(|name| self.0.contains_key(name))
+        reader.computed.iter().any(|name| self.0.get(name).is_some_and(|it| !it.has_changed))
     }
 
     /// The conditions among some readers that read the refusal, in these variables or as `reads` says.
@@ -74,7 +78,7 @@ impl Trail {
         let value = |(at, result): (usize, &Variables)| {
             let mut seen = result.clone();
             for read in ctx.model.read_by(source).filter(|it| !result.contains_key(*it)) {
-                if let Some(it) = self.0.get(read) {
+                if let Some(it) = self.0.get(read).filter(|it| !it.has_changed) {
                     seen.insert(read.clone(), it.values.get(at)?.clone());
                 } else if is_result(ctx, read) || ctx.state().changed_at(read) > visit.gave {
                     return None;
@@ -84,7 +88,10 @@ impl Trail {
         };
         let values = results.iter().enumerate().map(value).collect::<Option<_>>();
         let since = if visit.left > 0 { visit.left } else { u64::MAX };
-        self.0.insert(name.clone(), Computed { since, values: values.unwrap_or_default() });
+        self.0.insert(
+            name.clone(),
+            Computed { since, values: values.unwrap_or_default(), has_changed: false },
+        );
     }
 
     /// True if the lines of a visit have read the refusal of a node in these variables.
@@ -93,7 +100,9 @@ impl Trail {
         let Some(choice) = &visit.decision else { return false };
         let has_refusal = |(name, it): &(&Arc<str>, &Computed)| {
             let seen = choice.inputs.get(*name);
-            seen.is_some_and(|seen| it.values.first() == Some(seen) || !it.values.contains(seen))
+            seen.is_some_and(|seen| {
+                it.values.first() == Some(seen) || (!it.has_changed && !it.values.contains(seen))
+            })
         };
         let read: Vec<_> = self.0.iter().filter(has_refusal).collect();
         if read.is_empty() {

@@ -5,12 +5,13 @@
 
 use std::sync::Arc;
 
-use bpmn::{Element, ElementIndex, ElementKind, Verdict, VerdictValue};
+use bpmn::{Element, ElementIndex, ElementKind, FieldAccess, Verdict, VerdictValue};
 use expr::Value;
 
 use crate::account::words::is_yes;
 use crate::command::CompleteTask;
 use crate::ctx::Ctx;
+use crate::data::form;
 use crate::element::{handler, io_mapping};
 use crate::key::LocalId;
 use crate::model::readers;
@@ -77,6 +78,9 @@ pub(crate) fn as_decision(
         _ => Err(refuse(format!("`{word}` is no decision"))),
     };
     let mut command = command.clone();
+    let is_asked = command.variables.contains_key(name)
+        || form::fields_of(ctx.model, element).access(name) == FieldAccess::Required
+        || ctx.model.node_form(element).iter().any(|it| it.field.name == name);
     let sent = command.variables.remove(name).filter(|it| *it != Value::Null);
     let sent = sent.map(|it| it.to_text()).filter(|it| !it.is_empty());
     let said = command.decision.take().map(plain).transpose()?;
@@ -86,6 +90,9 @@ pub(crate) fn as_decision(
             return Err(refuse(format!("the decision is `{said}`, but {name} is {sent}")));
         }
         (None, Some(sent)) => Some(plain(sent)?),
+        (None, None) if is_asked && !ctx.is_preview => {
+            return Err(refuse(format!("there is no decision, and {name} is empty")));
+        }
         (said, _) => said,
     };
     Ok(Some(command))

@@ -14,6 +14,7 @@ use expr::Value;
 use super::handler::Phase;
 use super::job::{self, JobFor};
 use super::{io_mapping, repetition};
+use crate::account::choices;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
@@ -248,6 +249,11 @@ pub(crate) fn answered(
     {
         known.clear();
     } else {
+        let changes_guarded = variables.iter().any(|(name, value)| {
+            ctx.state().variable(branch, name) != Some(value) && choices::is_guarded(ctx, name)
+        });
+        // Only this worker knows the new value.
+        known.retain(|it, _| !changes_guarded || &**it == call);
         ctx.set_variables(branch, &variables);
     }
     ctx.answers.known = known;

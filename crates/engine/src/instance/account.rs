@@ -183,6 +183,12 @@ impl Account {
         self.seldom.as_ref()?.broken_off.get(&(visit.element, visit.number)).copied()
     }
 
+    /// The newest instance of a call that was broken off, also if its visit is undone.
+    pub(crate) fn last_broken_off(&self, call: ElementIndex) -> Option<(u32, Key)> {
+        let mut all = self.seldom.as_ref()?.broken_off.range((call, 0)..=(call, u32::MAX));
+        all.next_back().map(|((_, visit), it)| (*visit, it.child))
+    }
+
     /// When the flow went back to the node of a visit, if that is how the visit began.
     pub(crate) fn came_back_at(&self, visit: &Visit) -> Option<u64> {
         self.seldom.as_ref()?.came_back.get(&(visit.element, visit.number)).copied()
@@ -451,7 +457,7 @@ impl Instance {
             ItemChange::Inherited(what) => self.enter_heir(it.item, what),
             ItemChange::Passed(_) => self.enter_decision(None),
             ItemChange::Assigned(to) => {
-                self.enter_handing(it.item, to.how);
+                self.enter_handing(it.item, to.how, it.by.as_deref());
                 self.enter_cover_of_holder(it.item, to);
                 self.enter_holder(it.item);
                 // A helper gives a work item back with variables.

@@ -118,10 +118,9 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
                 && rests::saw(desk.ctx, desk.element, it))
     });
     // A payment has used the approval up.
-    let mut way =
-        earlier_work::on_the_way(state, desk.branch).into_iter().map(|it| it.visit(state));
-    let has_paid = way
-        .any(|it| it.gave > vote && it.left > 0 && calls::leads_to_payment(desk.ctx, it.element));
+    let has_paid = state.visits_that_stand().into_iter().any(|(_, it)| {
+        it.gave > vote && it.left > 0 && calls::leads_to_payment(desk.ctx, it.element)
+    });
     (is_unchanged && !has_rejected && !has_paid).then_some(*found)
 }
 
@@ -142,7 +141,7 @@ fn may_show_other_values(desk: &Desk<'_, '_>, rules: &Approval, earlier: Element
             && [earlier, desk.element].iter().all(|it| ctx.model.around(*it).any(|it| it == *scope))
     };
     let is_of_one_item = |scope: ElementIndex| {
-        let made = ctx.model.read_by_runs(scope).into_iter().flat_map(|it| ctx.model.made_of(&it));
+        let made = ctx.model.read_by_runs(scope).into_iter().flat_map(|it| ctx.model.made_of(it));
         ctx.model.around(desk.element).all(|it| it != scope)
             && made.into_iter().any(|it| guards(&it))
     };

@@ -241,3 +241,13 @@ fn a_flag_for_the_next_round_outlives_a_return() {
     family.caller("complete a user=cfo; return b to=a user=bob; complete a user=cfo");
     assert_eq!(family.state(), "ceo");
 }
+
+#[test]
+fn a_bean_is_called_again_if_the_next_one_changes_a_guarded_value() {
+    let process = "start s -> x\nxor x -> a [${limits.needsCfo(amount)}], pay [${fx.isRoutine(execution)}]\n\
+                   user a who=cfo +guarded=amount -> pay\njob pay -> e\nend e";
+    let mut family = crate::one_account::Family::start(process, "start s -> e\nend e");
+    family.caller("complete-job x $result=false; complete-job x $result=true $amount=5000");
+    family.caller("complete-job x $result=true");
+    assert_eq!(family.state(), "a");
+}

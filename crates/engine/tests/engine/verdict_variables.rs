@@ -148,3 +148,69 @@ fn nobody_writes_over_a_word_before_its_line() {
         "amend"
     );
 }
+
+/// Ann at `a` and Bob at `b` decide side by side.
+fn beside(of_ann: &str, more: &str) -> String {
+    let (a, b) = (bound("a", "ann", of_ann), bound("b", "bob", ""));
+    format!("start s -> f\nand f -> a, b\n{a}\n{b}\nflow a -> j\nflow b -> j\nand j -> x\n{more}")
+}
+
+#[test]
+fn what_a_listener_holds_back_counts_for_all() {
+    let process = beside("<camunda:taskListener event=\"complete\" class=\"x.Limit\"/>", LINES);
+    for (answer, wanted) in [("", "pay"), (" $ok=false", "rejected refused")] {
+        let acts = format!("complete a user=ann; complete-job a{answer}; complete b user=bob");
+        assert_eq!(ends(&process, &acts), wanted);
+    }
+}
+
+#[test]
+fn a_line_behind_a_join_reads_a_refusal_that_came_first() {
+    let process =
+        beside("", "xor x -> more [= ok = false], e default\nuser more who=cfo -> e\nend e");
+    assert_eq!(ends(&process, "complete a user=ann decision=reject; complete b user=bob"), "more");
+}
+
+#[test]
+fn an_event_hides_no_approval_of_another_branch_or_of_a_deputy() {
+    let optional = beside("", &format!("boundary t on=b duration=PT1H -> m\nxor m -> j\n{LINES}"))
+        .replace("flow b -> j", "flow b -> m");
+    assert_eq!(ends(&optional, &format!("{HOUR}; complete a user=ann")), "pay");
+
+    let (a, b) = (bound("a", "ann", ""), bound("b", "bob", ""));
+    for (deputy, wanted) in [("dora", "pay"), ("ines", "rejected refused")] {
+        let process = format!(
+            "start s -> a\n{a}\nflow a -> b\n{b}\nflow b -> x\nboundary t on=b duration=PT1H -> d\n\
+             user d assignee={deputy} -> x\n{LINES}"
+        );
+        let acts = format!("complete a user=ann; {HOUR}; complete d user={deputy} $ok=true");
+        assert_eq!(ends(&process, &acts), wanted);
+    }
+}
+
+#[test]
+fn a_call_that_is_broken_off_leaves_no_earlier_approval() {
+    let process = format!(
+        "start s -> a\n{}\nflow a -> c\n<callActivity id=\"c\" calledElement=\"child\">\
+         <extensionElements><camunda:out source=\"ok\" target=\"ok\"/></extensionElements>\
+         </callActivity>\nflow c -> x\nboundary t on=c duration=PT1H -> x\n{LINES}",
+        bound("a", "ann", "")
+    );
+    let mut family = started(&process, &with_mail("bob"));
+    family.caller(&format!("complete a user=ann; {HOUR}"));
+    assert_eq!(family.state(), "rejected refused");
+}
+
+#[test]
+fn an_empty_answer_does_not_approve() {
+    let field =
+        "<flowable:formProperty id=\"yes\" variable=\"ok\" type=\"boolean\" required=\"true\"/>";
+    for (more, sent) in [("", "$ok=null"), ("", "$ok=\"\""), (field, "$yes=false")] {
+        let process = format!("start s -> a\n{}\nflow a -> x\n{LINES}", bound("a", "ann", more));
+        let mut family = started(&process, "start s -> e\nend e");
+        let printed = family.caller(&format!("complete a user=ann {sent}"));
+        assert!(printed.contains("there is no decision, and ok is empty"), "{printed}");
+        family.caller("complete a user=ann decision=approve $ok=null");
+        assert_eq!(family.state(), "pay");
+    }
+}

@@ -14,7 +14,8 @@ use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::instance::{Holder, Instance, Visit};
+use crate::element::handler::{self, Phase};
+use crate::instance::{Holder, Instance, Transition, Visit};
 use crate::key::LocalId;
 use crate::{REJECT, is_refusal, model};
 
@@ -30,9 +31,9 @@ struct Say {
 /// Of several says, the highest counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
+    Undecided,
     /// True if it is no plain yes.
     Word(Weight, bool),
-    Undecided,
     /// True for `reject`.
     Refusal(Weight, bool),
 }
@@ -75,7 +76,7 @@ fn names(ctx: &Ctx<'_>) -> BTreeSet<String> {
 /// and null if it has none.
 pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> {
     let state = ctx.state();
-    let stored = ctx.model.verdicts().contains(name).then(|| state.variable(branch, name))??;
+    ctx.model.verdicts().contains(name).then(|| state.variable(branch, name))??;
     let says = last_says(ctx, branch, name);
     let is_shared = !matches!(state.holder_of(branch, name), Some(Holder::Branch(_)));
     let is_of_other_item = || {
@@ -84,29 +85,36 @@ pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> 
     let Some(say) = says.into_iter().max_by_key(|it| it.rank) else {
         return (is_of_other_item() && !is_set_on_way(ctx, branch, name)).then_some(Value::Null);
     };
-    let is_left_over = || {
-        let is_bound = |at: ElementIndex| binds(ctx, at, name);
-        let refuses =
-            |at| verdict::variable(ctx.element(at), REJECT).is_some_and(|it| it.1 == *stored);
-        let vote = state.writer_of(name).map(|it| it.vote);
-        !choices::all(ctx).any(|it| is_bound(it) && refuses(it))
-            && (!state.has_changed_since_start(name)
-                || writer(ctx, name).is_some()
-                || state
-                    .decisions()
-                    .iter()
-                    .any(|it| Some(it.revision) == vote && is_bound(it.element)))
-    };
     let is_overwritten = || {
         let mut way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
         let has_read = |it: &Visit| it.decision.iter().any(|it| it.inputs.contains_key(name));
         state.was_set_by_person(name) && !way.any(|it| it.gave >= say.at && has_read(it))
     };
     let counts = match say.rank {
-        Rank::Undecided => is_left_over(),
+        Rank::Undecided => is_left_over(ctx, branch, name, &say),
         _ => is_of_other_item() || (!say.is_yes() && is_overwritten()),
     };
     counts.then_some(say.value)
+}
+
+/// True if a variable still has the approval of another task or of the start, although an event has ended its task.
+/// Somebody who has approved since may have sent the same value again.
+fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> bool {
+    let state = ctx.state();
+    let (stored, vote) = (state.variable(branch, name), state.writer_of(name).map(|it| it.vote));
+    let mut refusals =
+        choices::all(ctx).filter_map(|it| verdict::variable(ctx.element(it), REJECT));
+    let is_by_vote = |it: &Transition| Some(it.revision) == vote && binds(ctx, it.element, name);
+    let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let mut since =
+        way.filter(|it| it.gave > undecided.at && it.done.is_some()).flat_map(|it| &it.decided);
+    !refusals.any(|it| &*it.0 == name && Some(&it.1) == stored)
+        && !since.any(|it| {
+            state.initiator() != Some(&it.operator) && words::is_approval(it.decision.as_deref())
+        })
+        && (!state.has_changed_since_start(name)
+            || writer(ctx, name).is_some()
+            || state.decisions().iter().any(is_by_vote))
 }
 
 fn binds(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
@@ -147,22 +155,17 @@ fn sets(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
 /// Forks in a loop may be nested as deep as the loop is long, so there is no recursion.
 fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
     let (state, mut found) = (ctx.state(), Vec::new());
-    let has_a_part = |visit: &Visit| {
-        binds(ctx, visit.element, name)
-            || !visit.called.is_empty() && !says_at(ctx, visit, name).is_empty()
-    };
     // Each has the end of its path, whether it is around the branch, and whether an event has ended it.
     let mut todo = vec![(branch, usize::MAX, true, false)];
     while let Some((own, end, is_around, is_cut_off)) = todo.pop() {
         let path = &state.branch(own).path;
         let last = path.iter().enumerate().take(end).rev().find(|(index, visit)| {
             let is_cut_off = is_cut_off || has_event(ctx, own, *index);
-            let mut inside =
-                state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1);
+            let inside = state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1);
             let counts = |it: &Visit| {
-                has_a_part(it) && (is_cut_off || it.done.is_some() || !it.called.is_empty())
+                !says_at(ctx, it, name).is_empty() || (is_cut_off && is_owed(ctx, it, name))
             };
-            counts(visit) || sets(ctx, visit, name) || inside.any(counts)
+            sets(ctx, visit, name) || inside.chain([*visit]).any(counts)
         });
         let since = last.map_or(0, |it| it.0);
         let joined =
@@ -175,20 +178,33 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
             continue;
         };
         let is_cut_off = is_cut_off || has_event(ctx, own, index);
-        let inner = inner_branches(ctx, visit, &has_a_part);
+        let inner = inner_branches(ctx, visit, name);
         if inner.is_empty()
             || (!state.forks_at(visit) && (visit.done.is_some() || sets(ctx, visit, name)))
         {
-            let is_undecided = binds(ctx, visit.element, name) && visit.done.is_none();
             let undecided = Say { rank: Rank::Undecided, value: Value::Null, at: visit.gave };
+            let says = says_at(ctx, visit, name).into_iter();
             found.extend(
-                says_at(ctx, visit, name).into_iter().chain(is_undecided.then_some(undecided)),
+                says.chain(is_owed(ctx, visit, name).then_some(undecided))
+                    .map(|it| (it, is_cut_off)),
             );
         } else {
             todo.extend(inner.into_iter().map(|it| (it, usize::MAX, false, is_cut_off)));
         }
     }
-    found
+    // The approvals of some runs or branches do not speak for an activity that an event has ended.
+    let is_unfinished = found.iter().any(|it| it.0.rank == Rank::Undecided);
+    found.retain(|(say, is_cut_off)| !(is_unfinished && *is_cut_off && say.is_yes()));
+    found.into_iter().map(|it| it.0).collect()
+}
+
+/// True for a task that was to set a variable and is not decided, or for such a call that was broken off. An error
+/// brings its own values.
+fn is_owed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    let call = ctx.state().account().broken_off(visit).filter(|it| !it.is_by_error);
+    let hands_back = |there: &Ctx<'_>| source_of(ctx, visit.element, name, there).is_some();
+    (binds(ctx, visit.element, name) && visit.done.is_none())
+        || call.is_some_and(|it| called::inside(ctx, it.child, hands_back) == Some(true))
 }
 
 fn has_event(ctx: &Ctx<'_>, branch: LocalId, index: usize) -> bool {
@@ -197,11 +213,8 @@ fn has_event(ctx: &Ctx<'_>, branch: LocalId, index: usize) -> bool {
 
 /// The branches in a visit that count behind it, if any has a part in a variable. Of a loop, that is the last such
 /// round.
-fn inner_branches(
-    ctx: &Ctx<'_>,
-    visit: &Visit,
-    has_a_part: &dyn Fn(&Visit) -> bool,
-) -> Vec<LocalId> {
+fn inner_branches(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Vec<LocalId> {
+    let has_a_part = |it: &Visit| is_owed(ctx, it, name) || !says_at(ctx, it, name).is_empty();
     let state = ctx.state();
     let mut found = Vec::from_iter(visit.region.into_iter().flat_map(|it| state.joined(it)));
     found.retain(|it| {
@@ -220,25 +233,48 @@ fn inner_branches(
 
 /// The say of a decided task, or those that a call has handed back.
 fn says_at(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Vec<Say> {
-    let source = ctx.element(visit.element);
-    let (ElementKind::CallActivity(call), Some(child)) = (&source.kind, visit.called.last()) else {
-        let word = word_at(visit);
-        let own = verdict::after(source, word).filter(|it| &*it.0 == name && visit.done.is_some());
-        let rank = || match is_refusal(word) {
-            true => Rank::Refusal(weight_at(ctx, visit), word == REJECT),
-            false => Rank::Word(weight_at(ctx, visit), !words::is_yes(word)),
-        };
-        return Vec::from_iter(own.map(|(_, value)| Say { rank: rank(), value, at: visit.gave }));
-    };
-    let comes_back = |own: &&String| {
-        let mut outputs = calls::outputs(ctx, visit.element);
-        (*own == name && called::takes_all(source, call))
-            || outputs.any(|it| it.target == [name] && ctx.model.copies(it, own))
+    let Some(child) = visit.called.last() else {
+        return Vec::from_iter(say_of_task(ctx, visit, name));
     };
     let read = |there: &Ctx<'_>| {
-        let own = names(there);
-        Some(last_says(there, Instance::ROOT_BRANCH, own.iter().find(comes_back)?))
+        Some(last_says(there, Instance::ROOT_BRANCH, &source_of(ctx, visit.element, name, there)?))
     };
     let says = called::inside(ctx, *child, read).flatten().into_iter().flatten();
     says.map(|it| Say { at: visit.gave, ..it }).collect()
+}
+
+/// The bound variable of a called instance that its call hands back under a name.
+fn source_of(ctx: &Ctx<'_>, call: ElementIndex, name: &str, there: &Ctx<'_>) -> Option<String> {
+    let source = ctx.element(call);
+    let ElementKind::CallActivity(rules) = &source.kind else { return None };
+    names(there).into_iter().find(|own| {
+        (own == name && called::takes_all(source, rules))
+            || calls::outputs(ctx, call).any(|it| it.target == [name] && ctx.model.copies(it, own))
+    })
+}
+
+fn say_of_task(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Option<Say> {
+    let (source, word, at) = (ctx.element(visit.element), word_at(visit), visit.gave);
+    let done = visit.done.as_ref().filter(|_| binds(ctx, visit.element, name))?;
+    let (_, value) = verdict::after(source, word)?;
+    if is_refusal(word) {
+        return Some(Say { rank: Rank::Refusal(weight_at(ctx, visit), word == REJECT), value, at });
+    }
+    let may_differ = handler::has(ctx, visit.element, Phase::After)
+        || model::results(source).filter(|it| *it == name).count() > 1;
+    let left = may_differ.then(|| left_by(ctx.state(), done.revision, name)).flatten();
+    Some(match left.filter(|it| *it != value) {
+        Some(value) => Say { rank: Rank::Word(Weight::Ends, true), value, at },
+        None => Say { rank: Rank::Word(weight_at(ctx, visit), !words::is_yes(word)), value, at },
+    })
+}
+
+/// What the listeners and mappings of a task have left in a variable: its value until a later vote wrote it.
+fn left_by(state: &Instance, decided_at: u64, name: &str) -> Option<Value> {
+    let changes = state.account().changes_since(decided_at);
+    let later = changes.filter(|it| it.writer.as_ref().is_some_and(|it| it.vote > decided_at));
+    match later.flat_map(|it| &it.before).find(|it| &*it.0 == name) {
+        Some((_, before)) => before.clone(),
+        None => state.variable_in(Instance::ROOT_REGION, name).cloned(),
+    }
 }

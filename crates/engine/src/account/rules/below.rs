@@ -1,5 +1,5 @@
-//! The rules of called processes hold for their callers too. Otherwise an error, a timer or a payment in the caller
-//! would get a request past them.
+//! The rules of called processes hold for their callers too. Otherwise an error, a timer, a move or a payment in the
+//! caller would get a request past them.
 
 use std::sync::Arc;
 
@@ -7,10 +7,12 @@ use bpmn::ElementIndex;
 
 use super::condition::Condition;
 use super::force::{Binding, of_process};
+use super::reach::Stake;
 use crate::account::{called, current, refusals, way};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::OutcomeClass;
+use crate::instance::{Instance, Visit};
 use crate::key::{Key, LocalId};
 
 /// What is known of the instance that a rule comes from.
@@ -19,53 +21,71 @@ pub(super) struct Origin {
     pub(super) values: Variables,
     /// True if that process has all that the condition reads.
     pub(super) is_known: bool,
-    /// True if it is still running, or somebody has refused there. Then other work and ends are free.
-    pub(super) is_for_payments: bool,
-    call: Call,
+    /// The least that waits for the rule. An end counts as [`Stake::Unsaid`].
+    pub(super) stake: Stake,
+    pub(super) call: Call,
 }
 
 /// The call that leads to such an instance.
 #[derive(Clone, Copy)]
-struct Call {
+pub(super) struct Call {
     branch: LocalId,
-    /// True if it lies in a repeated activity, and somebody has refused its item.
-    is_dropped_item: bool,
+    /// When its visit last gave something.
+    pub(super) at: u64,
+    /// True if it lies in a repeated activity.
+    pub(super) is_of_item: bool,
+    is_broken_off: bool,
+    is_refused: bool,
 }
 
 impl Origin {
-    /// False for the call of another item, and for that of a refused item once its run is over.
-    pub(super) fn concerns(&self, ctx: &Ctx<'_>, branch: Option<LocalId>) -> bool {
-        let (state, Call { branch: own, is_dropped_item }) = (ctx.state(), self.call);
-        let is_behind = |it| state.branches_around(it).any(|it| it == own);
-        branch.is_none_or(|it| !state.is_of_another_run(own, it))
-            && (!is_dropped_item || branch.is_some_and(is_behind))
+    /// The least that waits for the rule in a branch, or at the end. Nothing does for another item. An item whose call
+    /// was broken off may be left out behind its run, and one that was refused is.
+    pub(super) fn stake_in(&self, ctx: &Ctx<'_>, branch: Option<LocalId>) -> Option<Stake> {
+        let (state, call) = (ctx.state(), self.call);
+        let is_in_run = |it| state.branches_around(it).any(|it| it == call.branch);
+        let is_behind_run = call.is_of_item && !branch.is_some_and(is_in_run);
+        let is_apart = branch.is_some_and(|it| state.is_of_another_run(call.branch, it));
+        let stake = if is_behind_run && call.is_broken_off { Stake::Payment } else { self.stake };
+        (!(is_apart || (is_behind_run && call.is_refused))).then_some(stake)
     }
 }
 
 /// The rules of all that an instance has called, but for one instance. `height` says which caller it is.
 pub(super) fn bindings(ctx: &Ctx<'_>, height: usize, known: Option<Key>) -> Vec<Binding> {
     let mut found = Vec::new();
-    for (child, branch, element) in calls(ctx).into_iter().filter(|it| Some(it.0) != known) {
-        let is_item = ctx.model.around(element).any(|it| ctx.element(it).extras().repeat.is_some());
+    for (child, call) in calls(ctx).into_iter().filter(|it| Some(it.0) != known) {
         let read = |there: &Ctx<'_>| {
-            let is_refused = was_refused(there);
-            let is_for_payments = is_refused || there.state().outcome().is_none();
-            let call = Call { branch, is_dropped_item: is_item && is_refused };
-            let mut all = bindings(there, height, None);
-            all.retain(|it| it.origin.as_ref().is_none_or(|it| it.concerns(there, None)));
+            let (call, outcome) =
+                (Call { is_refused: was_refused(there), ..call }, there.state().outcome());
+            let mut all = seen_from(there, bindings(there, height, None), None);
             all.extend(own(there, height, call));
-            // It was checked at its end.
-            let has_completed = !is_refused
-                && there.state().outcome().is_some_and(|it| it.class == OutcomeClass::Completed);
-            all.retain(|it| !has_completed || it.rule.kind.is_about_payments());
+            // The others were checked at its end.
+            let has_completed = outcome.is_some_and(|it| it.class == OutcomeClass::Completed);
+            all.retain(|it| !has_completed || call.is_refused || it.rule.kind.is_about_payments());
+            let is_running = outcome.is_none() && !call.is_broken_off;
             for it in all.iter_mut().filter_map(|it| it.origin.as_mut()) {
-                (it.call, it.is_for_payments) = (call, it.is_for_payments || is_for_payments);
+                it.call = call;
+                it.stake = if call.is_refused || is_running { Stake::Payment } else { it.stake };
             }
             all
         };
         found.extend(called::inside(ctx, child, read).unwrap_or_default());
     }
     found
+}
+
+/// Those of them that hold in a branch, or at the end, as they do there.
+pub(super) fn seen_from(
+    ctx: &Ctx<'_>,
+    mut all: Vec<Binding>,
+    branch: Option<LocalId>,
+) -> Vec<Binding> {
+    all.retain_mut(|it| {
+        let origin = it.origin.as_mut();
+        origin.is_none_or(|it| it.stake_in(ctx, branch).map(|stake| it.stake = stake).is_some())
+    });
+    all
 }
 
 fn own(ctx: &Ctx<'_>, height: usize, call: Call) -> Vec<Binding> {
@@ -78,7 +98,7 @@ fn own(ctx: &Ctx<'_>, height: usize, call: Call) -> Vec<Binding> {
         let origin = Origin {
             values: condition.names().map(value).collect(),
             is_known: condition.lacks(&is_known).is_empty(),
-            is_for_payments: false,
+            stake: Stake::Unsaid,
             call,
         };
         let (rule, file) = (placed.rule.clone(), Some(state.definition().clone()));
@@ -87,17 +107,30 @@ fn own(ctx: &Ctx<'_>, height: usize, call: Call) -> Vec<Binding> {
     ctx.model.definition().rules.iter().map(bind).collect()
 }
 
-/// The called instances that count. One that was broken off does not once its call has been made again.
-fn calls(ctx: &Ctx<'_>) -> Vec<(Key, LocalId, ElementIndex)> {
+/// The called instances that count, with those that an administrator has moved the request away from. One that was
+/// broken off does not count once its call has been made again.
+fn calls(ctx: &Ctx<'_>) -> Vec<(Key, Call)> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
-    let newest = called::instances(ctx).into_iter().filter(|(_, spot)| {
-        let visit = spot.visit(state);
-        let is_again =
-            |it: &&crate::instance::Visit| it.element == visit.element && it.region.is_none();
-        state.account().broken_off(visit).is_none()
-            || !way::since(definition, state, visit).iter().any(is_again)
-    });
-    newest.map(|(child, spot)| (child, spot.branch, spot.visit(state).element)).collect()
+    let call = |branch, element: ElementIndex, at, is_broken_off| {
+        let is_of_item =
+            ctx.model.around(element).any(|it| ctx.element(it).extras().repeat.is_some());
+        Call { branch, at, is_of_item, is_broken_off, is_refused: false }
+    };
+    let mut found =
+        Vec::from_iter(called::instances(ctx).into_iter().filter_map(|(child, spot)| {
+            let visit = spot.visit(state);
+            let is_again = |it: &&Visit| it.element == visit.element && it.region.is_none();
+            let is_broken_off = state.account().broken_off(visit).is_some();
+            (!is_broken_off || !way::since(definition, state, visit).iter().any(is_again))
+                .then(|| (child, call(spot.branch, visit.element, visit.gave, is_broken_off)))
+        }));
+    for (element, at) in state.account().passed_over() {
+        let last =
+            state.account().last_broken_off(element).filter(|it| it.0 == state.visits(element));
+        let child = last.map(|it| it.1).filter(|child| found.iter().all(|it| it.0 != *child));
+        found.extend(child.map(|it| (it, call(Instance::ROOT_BRANCH, element, at, true))));
+    }
+    found
 }
 
 fn was_refused(ctx: &Ctx<'_>) -> bool {

@@ -80,9 +80,7 @@ fn of_calls(ctx: &Ctx<'_>, callers: &[(Arc<Model>, Instance)]) -> Vec<Binding> {
     for (height, (_, caller)) in (1..).zip(callers) {
         let call = own.parent().and_then(|it| caller.activity(it.call)).map(|it| it.branch);
         let read = |there: &Ctx<'_>| {
-            let mut all = below::bindings(there, height, Some(own.key()));
-            all.retain(|it| it.origin.as_ref().is_none_or(|it| it.concerns(there, call)));
-            all
+            below::seen_from(there, below::bindings(there, height, Some(own.key())), call)
         };
         found.extend(called::inside(ctx, caller.key(), read).unwrap_or_default());
         own = caller;
@@ -90,17 +88,30 @@ fn of_calls(ctx: &Ctx<'_>, callers: &[(Arc<Model>, Instance)]) -> Vec<Binding> {
     found
 }
 
-/// A variable as a branch sees it. If sub-processes around it have a copy under another name, people see that.
-fn seen<'a>(ctx: &'a Ctx<'_>, branch: LocalId, mut name: &'a str) -> Option<&'a Value> {
-    let state = ctx.state();
-    let mut found = state.variable(branch, name);
+/// The copy of a variable that sub-processes around a branch have under another name. It counts if it is mapped back,
+/// or if it has changed and is no working value of a script.
+fn copy(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> {
+    let (state, mut own) = (ctx.state(), name);
     let at = state.branch(branch).path.last().map(|it| it.element);
     for scope in Vec::from_iter(ctx.model.around(at).skip(1)).into_iter().rev() {
-        let copy = calls::renamed(ctx.model, scope, name);
-        name = copy.filter(|it| !copies::is_computed_in(ctx, scope, it)).unwrap_or(name);
-        found = state.variable(branch, name).or(found);
+        let counts = |it: &&str| {
+            let mut changes = state.account().changes_since(0).flat_map(|it| &it.before);
+            calls::outputs(ctx, scope).any(|out| out.target == [own] && ctx.model.copies(out, it))
+                || (!copies::is_computed_in(ctx, scope, it)
+                    && changes.any(|(name, before)| &**name == *it && before.is_some()))
+        };
+        own = calls::renamed(ctx.model, scope, own).filter(counts).unwrap_or(own);
     }
-    found
+    state.variable(branch, own).filter(|_| own != name).cloned()
+}
+
+/// The same around the call of an instance that has not changed the variable itself.
+fn copy_in_callers(ctx: &Ctx<'_>, name: &str) -> Option<Value> {
+    let parent = ctx.state().parent().filter(|_| !ctx.state().has_changed_since_start(name))?;
+    called::inside(ctx, parent.instance, |caller| {
+        let call = caller.state().activity(parent.call)?;
+        copy(caller, call.branch, name).or_else(|| copy_in_callers(caller, name))
+    })?
 }
 
 impl Force {
@@ -184,7 +195,8 @@ impl Force {
     /// have handed it in under another, and then people see that copy.
     pub(super) fn value(&self, ctx: &Ctx<'_>, branch: Option<LocalId>, name: &str) -> Value {
         let state = ctx.state();
-        let own = |name| branch.map_or_else(|| of_process(state, name), |it| seen(ctx, it, name));
+        let own =
+            |name| branch.map_or_else(|| of_process(state, name), |it| state.variable(it, name));
         let of_callers = || {
             let height = self.callers.iter().position(|it| of_process(&it.1, name).is_some())?;
             let (mut name, mut found) = (name, of_process(&self.callers[height].1, name));
@@ -197,7 +209,9 @@ impl Force {
             found
         };
         let of_calls = || self.bindings.iter().find_map(|it| it.origin.as_ref()?.values.get(name));
-        own(name).or_else(of_callers).or_else(of_calls).cloned().unwrap_or(Value::Null)
+        let copy = branch.and_then(|it| copy(ctx, it, name).or_else(|| copy_in_callers(ctx, name)));
+        copy.or_else(|| own(name).or_else(of_callers).or_else(of_calls).cloned())
+            .unwrap_or(Value::Null)
     }
 
     /// The values of a rule's request. If a branch sees other ones, as its own variables or in a called instance,

@@ -9,6 +9,7 @@ use super::force::{Binding, Force};
 use super::reach::{self, Stake};
 use super::refusal_path;
 use super::votes::{Cast, Evidence};
+use crate::account::{Point, can_approve, still_to_come, way};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -44,12 +45,14 @@ pub(super) enum Payer<'a> {
 
 /// A result for each rule that is due at a place.
 pub(super) fn results(ctx: &Ctx<'_>, force: &Force, gate: Gate<'_>) -> Vec<RuleResult> {
-    let is_for_payments = |of: &Binding| of.origin.as_ref().is_some_and(|it| it.is_for_payments);
-    let is_of_others = |of: &Binding| {
-        of.height == 0 && of.origin.as_ref().is_some_and(|it| !it.concerns(ctx, gate.branch))
+    let least = |of: &Binding| match &of.origin {
+        Some(origin) if of.height == 0 => origin.stake_in(ctx, gate.branch),
+        Some(origin) => Some(origin.stake),
+        None => Some(Stake::Unsaid),
     };
+    let is_for_payments = |of: &Binding| least(of) == Some(Stake::Payment);
     let is_due = |of: &Binding| match (gate.branch, gate.payer) {
-        _ if is_of_others(of) => false,
+        _ if least(of).is_none() => false,
         (None, _) => {
             of.height == 0
                 && !of.is_dormant
@@ -195,9 +198,19 @@ impl Case<'_> {
                 && is_same_name(&it.counted.by, &approval.counted.by)
                 && moment(it) > moment(approval)
         };
+        // A step behind the calls of several items is asked for all of them.
+        let is_behind_call = self.of.origin.as_ref().is_some_and(|it| {
+            let is_here =
+                self.of.height == 0 && approval.counted.instance == self.ctx.state().key();
+            it.call.is_of_item
+                && approval.note.is_step
+                && is_here
+                && approval.counted.vote > it.call.at
+        });
         !approval.may_be_request
             && !approval.is_unclear
-            && values.iter().all(|(name, now)| approval.note.values.get(name) == Some(now))
+            && (is_behind_call
+                || values.iter().all(|(name, now)| approval.note.values.get(name) == Some(now)))
             && !self.evidence.casts.iter().any(takes_it_back)
     }
 
@@ -206,9 +219,23 @@ impl Case<'_> {
         let is_hers = |it: &&Cast| {
             it.note.for_initiator || initiators.iter().flatten().any(|name| is_by(it, name))
         };
-        let is_alone = self.evidence.has_own_skip && self.approvals().next().is_none();
+        let is_alone = self.evidence.has_own_skip
+            && self.approvals().next().is_none()
+            && !self.is_before_people();
         let skipped = initiators[0].filter(|_| is_alone);
         distinct(self.approvals().filter(is_hers).map(actor).chain(skipped))
+    }
+
+    /// True at work that is not known to pay, if somebody has to decide behind it.
+    fn is_before_people(&self) -> bool {
+        let Self { ctx, gate, .. } = *self;
+        let (definition, here) = (ctx.model.definition(), Point::Out(gate.element));
+        let is_owed = |at: ElementIndex| {
+            way::is_decision(ctx.element(at)) && !can_approve(definition, here, Some(at))
+        };
+        gate.branch.is_some()
+            && self.of.stake(ctx, gate.element) != Stake::Payment
+            && still_to_come(definition, &[here]).into_iter().any(is_owed)
     }
 
     /// The approvers who have paid, or would.

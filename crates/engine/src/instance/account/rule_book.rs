@@ -89,14 +89,19 @@ impl Instance {
         self.stand_ins_at(node).any(|it| is_same_name(it, user))
     }
 
-    /// Whoever gets work from the initiator stands in. Whom an administrator or a deadline names does not.
-    pub(super) fn enter_handing(&mut self, item: LocalId, how: AssignedHow) {
+    /// Whoever gets work from the initiator stands in. Whom another administrator or a deadline names does not.
+    pub(super) fn enter_handing(&mut self, item: LocalId, how: AssignedHow, by: Option<&str>) {
         let Some((task, found)) = self.item(item) else { return };
         let (holder, node) = (found.owner(), self.activities()[&task].element);
         let is_new = self.account.rules().is_none_or(|it| !it.handed.contains_key(&item));
         let is_hers =
             |it: &str| Some(it) == self.initiator() || (is_new && self.has_stood_in(node, it));
         let stands_in = match how {
+            AssignedHow::HandedOver | AssignedHow::Reassigned
+                if by.is_some() && by == self.initiator() =>
+            {
+                true
+            }
             AssignedHow::Transferred | AssignedHow::HandedOver | AssignedHow::Substituted
                 if holder.is_some_and(is_hers) =>
             {

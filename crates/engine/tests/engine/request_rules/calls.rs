@@ -104,3 +104,47 @@ fn the_rule_of_a_rejected_call_leaves_the_way_of_its_refusal_free() {
     family.caller("complete-job mail");
     assert_eq!(family.state(), "completed e");
 }
+
+#[test]
+fn the_rule_of_a_call_outlasts_a_timer_and_a_move() {
+    let caller = "start s -> c\nCALL\nflow c -> d\nboundary t on=c duration=PT1H -> d\n\
+                  user d users=dora,fay -> pay\njob pay -> e\nend e";
+    for away in ["wait 3600000", "reroute to=d user=root groups=admin reason=so"] {
+        for (user, wanted) in [("fay", "pay"), ("dora", "pay: cfo broken")] {
+            let mut family = Family::start(caller, &format!("{RULE}\n{PAYS}"));
+            family.caller(&format!("{away}; complete d user={user}"));
+            assert_eq!(place(&family.members[0]), wanted, "{away}");
+        }
+    }
+}
+
+const CALL: &str = "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\" \
+                    propagateAllChildVariables=\"false\"/></extensionElements></callActivity>";
+
+#[test]
+fn the_rule_of_a_call_for_one_item_is_met_behind_all_and_lapses_with_its_item() {
+    let caller = |end: &str| {
+        format!(
+            "start s -> p\nsub p -> {end} {{\n<multiInstanceLoopCharacteristics isSequential=\"true\" \
+             quorate:collection=\"= items\" quorate:elementVariable=\"amount\"/>\nstart ps -> c\n{CALL}\n\
+             flow c -> pe\nboundary t on=c duration=PT1H -> pe\nend pe\n}}\njob pay pays=true -> e\nend e"
+        )
+    };
+    let of_payments = RULE.replace("kind=approval", "kind=approval_before_payment");
+    let task = "start s -> b\nuser b assignee=bob -> e\nend e";
+    let start = "start by=ines $items=[900,10]";
+
+    let mut family = Family::of(&caller("pay"), &format!("{of_payments}\n{task}"));
+    family.caller(start);
+    (0..2).for_each(|_| drop(family.child("complete b user=bob")));
+    assert!(place(&family.members[0]).starts_with("pay: cfo broken"));
+    family.caller(
+        "insert before=pay who=fay user=root groups=admin reason=so; complete pay user=fay",
+    );
+    assert_eq!(place(&family.members[0]), "pay");
+
+    let mut family = Family::of(&caller("e"), &format!("{RULE}\n{task}"));
+    family.caller(&format!("{start}; wait 3600000"));
+    family.child("complete b user=bob");
+    assert_eq!(family.state(), "completed e");
+}

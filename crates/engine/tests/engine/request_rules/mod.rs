@@ -146,4 +146,8 @@ fn the_initiator_approves_neither_by_adding_somebody_nor_by_a_skip() {
     );
     let with_ann = file("user a who=ines +onSelf=skip -> b\nuser b who=ann -> pay");
     assert_eq!(run(&mut started(&with_ann), "complete b user=ann"), "pay");
+    let with_mail = file("user a who=ines +onSelf=skip -> m\njob m -> b\nuser b who=ann -> pay");
+    assert_eq!(place(&started(&with_mail)), "m");
+    let chosen = "reassign a to=bob user=ines groups=admin reason=so; complete a user=bob";
+    assert_eq!(run(&mut started(&file("user a who=ann -> pay")), chosen), "pay: own broken -bob");
 }
