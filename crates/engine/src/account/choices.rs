@@ -8,7 +8,8 @@ use expr::Value;
 
 use super::interrupted::{self, left_behind};
 use super::{
-    Point, calls, can_approve, can_reach, goes_out, has_effect, locals, refusals, rests, way,
+    Point, calls, can_approve, can_reach, goes_out, has_effect, locals, refusals, rests, reused,
+    way,
 };
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
@@ -78,7 +79,7 @@ fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
         let mut submits = changes.filter(|it| it.writer.as_ref().is_some_and(|it| it.is_submit));
         submits.any(|it| it.before.iter().any(|it| it.0 == *name))
     };
-    let left_out = LeftOut::by_lines(ctx, visit, &would_take(ctx, branch, visit, Some(&seen)));
+    let left_out = LeftOut::by_lines(ctx, visit, &would_take_now(ctx, branch, visit, &seen));
     let for_any = left_out.feeds_guard || left_out.guards_result(ctx);
     names.retain(|name| for_any || left_out.is_concerned(ctx, name, Some(is_by_submit(name))));
     // Whatever has turned the lines, the other way may guard something else that has changed.
@@ -213,6 +214,25 @@ pub(super) fn would_take(
     let now = values.and_then(|it| route::choose(ctx, branch, visit.element, it).ok().flatten());
     let mut flows = now.map_or_else(|| ctx.element(visit.element).outgoing.clone(), |it| it.flows);
     flows.retain(|flow| choice_of(visit).is_some_and(|it| !it.flows.contains(flow)));
+    flows
+}
+
+/// The same with the present values, and with those of its own stage in the place of reused ones.
+pub(super) fn would_take_now(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    visit: &Visit,
+    now: &Variables,
+) -> Vec<FlowIndex> {
+    let mut flows = would_take(ctx, branch, visit, Some(now));
+    let mut earlier = reused::earlier_values(ctx, branch, visit.gave.max(visit.left));
+    earlier.retain(|name, _| now.get(name) == ctx.state().variable(branch, name));
+    if !earlier.is_empty() {
+        let own = Variables::from_iter(now.clone().into_iter().chain(earlier));
+        flows.extend(would_take(ctx, branch, visit, Some(&own)));
+        flows.sort_unstable();
+        flows.dedup();
+    }
     flows
 }
 

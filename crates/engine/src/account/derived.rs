@@ -21,7 +21,7 @@ use expr::Value;
 use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
 use super::interrupted::left_behind::LeftBehind;
-use super::{Entry, calls, copies, locals, rests, times, way};
+use super::{Entry, calls, copies, locals, rests, reused, times, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -345,6 +345,11 @@ impl<'w, 'a> Walk<'w, 'a> {
             let locals = io_mapping::evaluated_with(ctx, branch, inputs, &then);
             then = locals.unwrap_or_default();
         }
+        then.extend(
+            reused::earlier_values(ctx, branch, step.at)
+                .into_iter()
+                .filter(|it| !self.values.has(&it.0)),
+        );
         let (mut now, mut causes) = (then.clone(), Vec::new());
         now.extend(self.values.known());
         for asked in ctx.model.asks_at(element).chain(times::of(ctx, element)) {
@@ -401,6 +406,7 @@ impl<'w, 'a> Walk<'w, 'a> {
             self.calculate(step);
             self.judge_guards(step);
         }
+        self.judge_conditions_of_process(step);
         self.choose(step);
         made
     }
@@ -436,8 +442,10 @@ impl<'w, 'a> Walk<'w, 'a> {
         let Some(cause) = counting.cause(read()) else { return };
         let (_, mut values) = choices::inputs_now(ctx, step.spot.branch, visit);
         values.extend(seen.known());
-        let known = Some(&values).filter(|_| cause.is_known());
-        let mut flows = choices::would_take(ctx, step.spot.branch, visit, known);
+        let mut flows = match cause.is_known() {
+            true => choices::would_take_now(ctx, step.spot.branch, visit, &values),
+            false => choices::would_take(ctx, step.spot.branch, visit, None),
+        };
         // A line that reads nothing unknown can still be ruled out.
         let is_false = |it: &Expression| {
             seen.cause(ctx.model.read_by(it)).is_none_or(|it| it.is_known())

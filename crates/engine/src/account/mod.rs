@@ -17,6 +17,7 @@ mod trail;
 mod shared_lines;
 pub(crate) mod own_lines;
 pub(crate) mod rests;
+pub(crate) mod reused;
 mod times;
 pub(crate) mod skipped;
 pub(crate) mod interrupted;

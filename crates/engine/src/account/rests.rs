@@ -16,7 +16,7 @@ pub(crate) use self::comparison::{Changed, changed};
 use super::words::{EVERY, is_approval};
 use super::{
     Entry, LateChange, Point, called, calls, can_approve, choices, copies, derived, handed_in,
-    interrupted, locals, skipped, times, waivers, way,
+    interrupted, locals, reused, skipped, times, waivers, way,
 };
 use crate::approval::earlier_steps;
 use crate::back::{Spot, rules_of};
@@ -164,7 +164,14 @@ pub(crate) fn of_choice_among(
             );
             evaluate::value_with(ctx, branch, asked, &more).ok()
         };
-        let is_same = || with(&then).is_some_and(|then| Some(then) == with(&Variables::new()));
+        let is_same_over = |own: Variables| {
+            let old = Variables::from_iter(own.clone().into_iter().chain(then.clone()));
+            with(&old).is_some_and(|old| Some(old) == with(&own))
+        };
+        let is_same = || {
+            is_same_over(Variables::new())
+                && is_same_over(reused::earlier_values(ctx, branch, since))
+        };
         let is_unknown =
             || ctx.model.has_bean_call(asked) || locals::reads_ended(ctx, branch, node, asked);
         if !read.is_empty() && (is_unknown() || !is_same()) {
@@ -194,7 +201,9 @@ fn of_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     let with = |values: &Variables| evaluate::value_with(ctx, branch, skip, values).ok();
     let may_differ = ctx.model.has_bean_call(skip)
         || (with(&then.collect()) != Some(Value::Bool(false))
-            && with(&Variables::new()) != Some(Value::Bool(true)));
+            && [Variables::new(), reused::earlier_values(ctx, branch, visit.gave)]
+                .iter()
+                .any(|it| with(it) != Some(Value::Bool(true))));
     changed.retain(|it| {
         may_differ
             && ctx.model.read_by(skip).any(|name| *name == it.name)

@@ -243,6 +243,7 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
         && branch.path.last().is_some_and(is_open)
         && !branch.path[to.index + 1..].iter().any(|it| merge::lets_first_pass(ctx, it.element))
         && !undo::undoes(ctx, to)
+        && account::reused::naming_people(ctx, to.branch, to.visit(ctx.state())).is_none()
         && event_branches::lost_say(ctx, to).is_none()
         && !account::interrupted::left_behind::was_left_by_event(ctx, to)
         && !take_back_results::skips_itself(ctx, to.branch, to.visit(ctx.state()).element)

@@ -444,6 +444,10 @@ fn plan_straight_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) -> Option<StraightBa
         Some("what was done between the two nodes is undone")
     } else if passed_joins::has_joined_since(ctx.model, ctx.state(), spot) {
         Some("a branch that an event began was joined between the two nodes")
+    } else if crate::account::reused::naming_people(ctx, spot.branch, spot.visit(ctx.state()))
+        .is_some()
+    {
+        Some("a variable that names the people of the node has a value for a later one")
     } else {
         None
     };

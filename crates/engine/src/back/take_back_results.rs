@@ -12,7 +12,7 @@ use expr::Value;
 
 use super::restore_variables::GivenBack;
 use super::straight_back;
-use crate::account::{Point, calls, can_approve, can_reach, choices, rests};
+use crate::account::{Point, calls, can_approve, can_reach, choices, rests, reused};
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
 use crate::instance::{Change, DECISION, Holder, Visit, is_digest};
@@ -42,8 +42,8 @@ pub(super) fn of<'v>(
     })
 }
 
-/// The same when a person goes back to a node. Then results stay, but for the flags, the counts of approvals, and
-/// what would spare that node.
+/// The same when a person goes back to a node. Then results stay, but for the flags, the counts of approvals,
+/// what would spare that node, and what was set for a later stage.
 pub(super) fn flags<'v>(
     ctx: &'v Ctx<'_>,
     undone: impl Iterator<Item = &'v Visit>,
@@ -53,6 +53,7 @@ pub(super) fn flags<'v>(
     let mut values = before(ctx, &undone);
     values.retain(|(_, name), _| spared::records(ctx, to, name));
     values.extend(before_flags(ctx, &undone, to));
+    values.extend(before_reuse(ctx, &undone));
     values.extend(counts::without(ctx, &undone));
     given_back(ctx, values)
 }
@@ -97,6 +98,21 @@ fn before_flags(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier {
     };
     let mut values = before(ctx, &undone);
     values.retain(|(_, name), _| is_flag(name));
+    values
+}
+
+/// The values of an earlier stage, if the family has guards.
+fn before_reuse(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
+    let is_reused = |name: &str| {
+        let makers = undone.iter().filter(|it| reused::is_for_next_stage(ctx, it.element, name));
+        let readers = ctx.model.choosing_by(name);
+        let reads =
+            |at: ElementIndex| readers.contains(&at) || calls::is_named_by_called(ctx, at, name);
+        let first = makers.map(|it| it.gave).min();
+        undone.iter().any(|it| first.is_some_and(|first| it.gave < first) && reads(it.element))
+    };
+    let mut values = if calls::has_guards(ctx) { before(ctx, undone) } else { Earlier::new() };
+    values.retain(|(_, name), before| before.is_some() && is_reused(name));
     values
 }
 
@@ -148,7 +164,11 @@ fn has_written(ctx: &Ctx<'_>, visit: &Visit, (at, change): (u64, &Change), name:
     };
     // A call also hands back what its people have changed.
     let is_new = || change.before.iter().any(|it| &*it.0 == name && it.1.is_none());
-    is_then && (is_script || (is_call(ctx, element) && is_new()) || makes(ctx, element, name))
+    let is_input = || reused::is_for_next_stage(ctx, element, name);
+    is_then
+        && (is_script
+            || (is_call(ctx, element) && (is_new() || is_input()))
+            || makes(ctx, element, name))
 }
 
 /// True if the file computes a variable at an element, or in the process that this calls.

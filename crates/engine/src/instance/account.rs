@@ -254,6 +254,10 @@ impl Account {
         self.seldom.as_ref()?.called.get(&call)
     }
 
+    pub(crate) fn all_called(&self) -> impl Iterator<Item = (ElementIndex, &DefinitionRef)> {
+        self.seldom.iter().flat_map(|it| &it.called).map(|(call, it)| (*call, it))
+    }
+
     fn seldom(&mut self) -> &mut Seldom {
         Arc::make_mut(self.seldom.get_or_insert_default())
     }

@@ -40,6 +40,8 @@ mod side_branches;
 mod changed_in_calls;
 mod verdict_variables;
 mod one_item;
+mod reused_variables;
+mod events_further_out;
 mod absences;
 mod imported_files;
 mod ended_calls;

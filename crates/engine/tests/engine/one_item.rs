@@ -15,7 +15,7 @@ fn items(cfo: &str) -> Family {
 }
 
 /// Who has open work, in the order in which it was given.
-fn holders(family: &Family) -> Vec<&str> {
+pub(crate) fn holders(family: &Family) -> Vec<&str> {
     let instance = &family.members[0].instance;
     let tasks = instance.activities().keys().filter_map(|it| instance.task(*it));
     tasks.flat_map(|it| it.open_items()).filter_map(|it| it.1.owner()).collect()

@@ -214,3 +214,26 @@ fn an_empty_answer_does_not_approve() {
         assert_eq!(family.state(), "pay");
     }
 }
+
+#[test]
+fn a_call_whose_task_was_not_decided_leaves_no_approval_of_another() {
+    let call = |id: &str, more: &str| {
+        format!(
+            "<callActivity id=\"{id}\" calledElement=\"child\"><extensionElements>\
+             <camunda:out variables=\"all\"/></extensionElements>{more}</callActivity>"
+        )
+    };
+    let called = format!(
+        "start s -> a\n{}\nflow a -> e\nboundary t on=a duration=PT1H -> e\nend e",
+        bound("a", "ann", "")
+    );
+    let in_turn =
+        format!("start s -> c\n{}\nflow c -> d\n{}\nflow d -> x", call("c", ""), call("d", ""));
+    let repeated = format!("start s -> c\n{}\nflow c -> x", call("c", &runs(true)));
+    for caller in [in_turn, repeated] {
+        let mut family = started(&format!("{caller}\n{LINES}"), &called);
+        family.child("complete a user=ann");
+        family.child(HOUR);
+        assert_eq!(family.state(), "rejected refused", "{caller}");
+    }
+}

@@ -62,8 +62,8 @@ pub(crate) fn combine(ctx: &mut Ctx<'_>, branch: LocalId) {
 /// The bound variables of the process, and what its calls may hand back of those of the called ones.
 fn names(ctx: &Ctx<'_>) -> BTreeSet<String> {
     let mut names = ctx.model.verdicts().clone();
-    for call in choices::all(ctx).take_while(|_| ctx.model.has_calls()) {
-        let called = ctx.state().account().called(call).and_then(|it| ctx.library.model(it));
+    for (call, called) in ctx.state().account().all_called() {
+        let called = ctx.library.model(called);
         if let Some(called) = called.filter(|it| !it.verdicts().is_empty()) {
             names.extend(called.verdicts().iter().cloned());
             names.extend(calls::outputs(ctx, call).filter_map(|it| it.target.first().cloned()));
@@ -76,7 +76,9 @@ fn names(ctx: &Ctx<'_>) -> BTreeSet<String> {
 /// and null if it has none.
 pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> {
     let state = ctx.state();
-    ctx.model.verdicts().contains(name).then(|| state.variable(branch, name))??;
+    let is_bound =
+        ctx.model.verdicts().contains(name) || (ctx.model.has_calls() && names(ctx).contains(name));
+    is_bound.then(|| state.variable(branch, name))??;
     let says = last_says(ctx, branch, name);
     let is_shared = !matches!(state.holder_of(branch, name), Some(Holder::Branch(_)));
     let is_of_other_item = || {
@@ -129,6 +131,7 @@ fn writer(ctx: &Ctx<'_>, name: &str) -> Option<Spot> {
     way.into_iter().find(|spot| {
         let visit = spot.visit(state);
         let has_written = visit.decided.iter().any(|it| Some(it.revision) == vote)
+            || vote == Some(visit.gave)
             || (visit.gave..visit.left).contains(&at);
         has_written && !says_at(ctx, visit, name).is_empty()
     })
@@ -154,7 +157,7 @@ fn sets(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
 ///
 /// Forks in a loop may be nested as deep as the loop is long, so there is no recursion.
 fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
-    let (state, mut found) = (ctx.state(), Vec::new());
+    let (state, mut found, mut has_runs) = (ctx.state(), Vec::new(), false);
     // Each has the end of its path, whether it is around the branch, and whether an event has ended it.
     let mut todo = vec![(branch, usize::MAX, true, false)];
     while let Some((own, end, is_around, is_cut_off)) = todo.pop() {
@@ -189,12 +192,13 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
                     .map(|it| (it, is_cut_off)),
             );
         } else {
+            has_runs |= ctx.element(visit.element).extras().repeat.is_some();
             todo.extend(inner.into_iter().map(|it| (it, usize::MAX, false, is_cut_off)));
         }
     }
-    // The approvals of some runs or branches do not speak for an activity that an event has ended.
+    // The approvals of some runs or branches do not speak for an activity that an event has ended, nor for all runs.
     let is_unfinished = found.iter().any(|it| it.0.rank == Rank::Undecided);
-    found.retain(|(say, is_cut_off)| !(is_unfinished && *is_cut_off && say.is_yes()));
+    found.retain(|(say, is_cut_off)| !(is_unfinished && (has_runs || *is_cut_off) && say.is_yes()));
     found.into_iter().map(|it| it.0).collect()
 }
 

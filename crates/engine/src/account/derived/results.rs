@@ -9,7 +9,7 @@ use expr::Value;
 use super::stale::{Made, Values};
 use super::{Step, Walk, began_at, overwritten};
 use crate::account::choices::LeftOut;
-use crate::account::{called, calls, recount, refusals, rests};
+use crate::account::{called, calls, recount, rests};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed::{self, Anew};
@@ -214,7 +214,7 @@ impl Walk<'_, '_> {
         let (mut made, mut outcome) = (Vec::new(), Vec::new());
         if let Some(cause) = turned.as_ref().or(lost.as_ref()) {
             made = self.may_have_set(step, cause);
-            self.judge_exits(step, cause, |it| refusals::catches_thrown(ctx, it));
+            self.judge_thrown(step, cause, turned.is_some());
         }
         made.extend(values.handed_back(step.until));
         // On another way, it could have computed anything, and could have ended in any way.

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, SubProcessKind, Text, Trigger};
+use bpmn::{Element, ElementIndex, ElementKind, Expression, SubProcessKind, Text, Trigger};
 use expr::Value;
 
 use super::results::has_later_visit;
@@ -40,7 +40,7 @@ impl Walk<'_, '_> {
             return answered.map(|name| (name.clone(), None)).collect();
         };
         if !matches!(source.kind, ElementKind::UserTask(_)) {
-            self.judge_exits(step, &cause, |it| refusals::catches_thrown(ctx, it));
+            self.judge_thrown(step, &cause, false);
         }
         let mut made = self.may_have_set(step, &cause);
         let mut anew = None;
@@ -187,6 +187,68 @@ impl Walk<'_, '_> {
         by_event.map_or(Point::Out(step.visit.element), Point::In)
     }
 
+    /// An element could have thrown something to its own events, or to those of the scopes around it. Out there, a
+    /// worker counts only for an error with a code, because an event for all errors is for failures.
+    pub(super) fn judge_thrown(&mut self, step: Step<'_>, cause: &Stale, is_drawn: bool) {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        self.judge_exits(step, cause, |it| refusals::catches_thrown(ctx, it));
+        let scopes = Vec::from_iter(ctx.model.around(element).skip(1));
+        let boundary = scopes.iter().flat_map(|it| &ctx.element(*it).boundary);
+        let starts = scopes
+            .iter()
+            .copied()
+            .map(Some)
+            .chain([None])
+            .flat_map(|it| ctx.model.event_starts(it));
+        let catches = |it: &Trigger| match it {
+            Trigger::Error(error) => is_drawn || error.code.is_some(),
+            Trigger::Escalation(_) => is_drawn,
+            _ => false,
+        };
+        let events =
+            boundary.chain(starts).filter(|it| triggers(ctx.element(**it)).iter().any(catches));
+        self.judge_events(step, cause, events.copied().collect());
+    }
+
+    /// The event sub-processes of the process itself may have started, if their conditions read a stale value. What a
+    /// worker only may have set does not count.
+    pub(super) fn judge_conditions_of_process(&mut self, step: Step<'_>) {
+        let (ctx, branch) = (self.ctx, step.spot.branch);
+        for &event in ctx.model.event_starts(None) {
+            for trigger in triggers(ctx.element(event)) {
+                let Trigger::Condition { condition, .. } = trigger else { continue };
+                let read = ctx
+                    .model
+                    .read_by(condition)
+                    .filter(|it| ctx.state().variable(branch, it).is_some());
+                let Some(cause) = self.values.cause(read) else { continue };
+                let value = evaluate::value_with(ctx, branch, condition, &self.values.known());
+                if !cause.is_known() || value.is_ok_and(|it| it == Value::Bool(true)) {
+                    self.judge_events(step, &cause, vec![event]);
+                }
+            }
+        }
+    }
+
+    /// Those of some events that have not happened since could have led the flow away from a visit.
+    fn judge_events(&mut self, step: Step<'_>, cause: &Stale, mut events: Vec<ElementIndex>) {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        events.retain(|event| {
+            let mut visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+            let is_own = ctx
+                .model
+                .around(element)
+                .any(|it| ctx.model.start_of_event_sub_process(it) == Some(*event));
+            !is_own && !visits.any(|it| it.element == *event && it.gave >= step.visit.gave)
+        });
+        if !events.is_empty() {
+            self.turned.get_or_insert_with(|| cause.clone());
+            let others = Vec::from_iter(events.into_iter().map(Point::In));
+            let left_out = LeftOut::between(ctx, step.visit, &[self.taken_exit(step)], &others);
+            self.judge(step, Some(cause.unknown()), &left_out);
+        }
+    }
+
     /// An element could have been left by another exit: one of the events that count, or its flows if it was
     /// left by such an event.
     pub(super) fn judge_exits(
@@ -205,5 +267,13 @@ impl Walk<'_, '_> {
             let left_out = LeftOut::between(self.ctx, step.visit, &[taken], &others);
             self.judge(step, Some(cause.unknown()), &left_out);
         }
+    }
+}
+
+fn triggers(event: &Element) -> &[Trigger] {
+    match &event.kind {
+        ElementKind::BoundaryEvent { catch, .. } => &catch.triggers,
+        ElementKind::StartEvent(start) => &start.triggers,
+        _ => &[],
     }
 }

@@ -98,6 +98,16 @@ pub(crate) fn objection_to_call(ctx: &Ctx<'_>, id: LocalId) -> Option<String> {
     Some(format!("its call would go out at once, against the rule {}", found.rule.id))
 }
 
+/// Why a deadline may not pass a task that pays.
+pub(crate) fn objection_to_pass(ctx: &Ctx<'_>, task: LocalId) -> Option<String> {
+    let force = Force::of(ctx)?;
+    let results = judge::results(ctx, &force, of_open(ctx, &force, task)?.gate);
+    results
+        .iter()
+        .find(|it| it.verdict.stops())
+        .map(|it| format!("the rule {} is not met", it.rule.id))
+}
+
 /// Refuses the claim of a payment by somebody whom a rule keeps from it. Another person can take it.
 pub(crate) fn check_payer(
     ctx: &Ctx<'_>,

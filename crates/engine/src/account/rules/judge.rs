@@ -90,8 +90,14 @@ pub(super) fn results(ctx: &Ctx<'_>, force: &Force, gate: Gate<'_>) -> Vec<RuleR
     let evidence = Evidence::of(ctx, force, gate.branch);
     let mut found = Vec::new();
     for (index, of) in due {
-        let case = Case { ctx, force, gate, evidence: &evidence, of, index };
-        found.extend(force.views(ctx, of, gate.branch).iter().map(|it| case.result(it)));
+        let views = force.views(ctx, of, gate.branch);
+        let is_in_call = of.height > 0 && views.len() > 1;
+        let paid = views
+            .last()
+            .filter(|_| is_in_call)
+            .map(|all| all.iter().map(|it| (it.0.clone(), kept(it.1))).collect());
+        let case = Case { ctx, force, gate, evidence: &evidence, of, index, paid };
+        found.extend(views.iter().map(|it| case.result(it)));
     }
     found
 }
@@ -105,6 +111,8 @@ struct Case<'a> {
     of: &'a Binding,
     /// Its place among the rules in force.
     index: usize,
+    /// The values of a called instance that differ from those of its request. Its work goes out with these.
+    paid: Option<Variables>,
 }
 
 impl Case<'_> {
@@ -189,14 +197,26 @@ impl Case<'_> {
         casts.filter(|it| it.approves && !it.pays[self.index] && !it.is_of_another_run)
     }
 
-    /// True for an approval of these values, if its person has not refused since.
+    /// True for an approval of these values, if nobody has refused in the same place since. A task that is closed without
+    /// a word does not take back a refusal. Each instance of a process needs approvals of its own for its payments.
     fn counts(&self, approval: &Cast, values: &Variables) -> bool {
         let moment = |it: &Cast| (it.counted.at, it.counted.vote);
+        let people = |it: &'_ Cast| {
+            [Some(it.counted.by.clone()), it.counted.in_place_of.clone()].into_iter().flatten()
+        };
         let takes_it_back = |it: &Cast| {
             !it.approves
                 && !it.is_of_another_run
-                && is_same_name(&it.counted.by, &approval.counted.by)
-                && moment(it) > moment(approval)
+                && people(it).any(|one| people(approval).any(|other| is_same_name(&one, &other)))
+                && (moment(it) > moment(approval)
+                    || (!approval.has_word
+                        && !approval.note.is_step
+                        && it.counted.node != approval.counted.node))
+        };
+        let file = self.of.file.as_ref().filter(|_| self.of.origin.is_none());
+        let is_spent = file.is_some_and(|it| approval.spent_in.contains(&it.key));
+        let has = |values: &Variables| {
+            values.iter().all(|(name, now)| approval.note.values.get(name) == Some(now))
         };
         // A step behind the calls of several items is asked for all of them.
         let is_behind_call = self.of.origin.as_ref().is_some_and(|it| {
@@ -209,8 +229,8 @@ impl Case<'_> {
         });
         !approval.may_be_request
             && !approval.is_unclear
-            && (is_behind_call
-                || values.iter().all(|(name, now)| approval.note.values.get(name) == Some(now)))
+            && !is_spent
+            && (is_behind_call || has(values) || self.paid.as_ref().is_some_and(has))
             && !self.evidence.casts.iter().any(takes_it_back)
     }
 

@@ -23,8 +23,8 @@ pub(crate) use findings::faults_of_conditions;
 pub use findings::{escaped_rules, rule_notices, unknown_to_directory};
 pub(crate) use force::{inherit, names_read};
 pub(crate) use gate::{
-    check_payer, decided, go_on, objection_to_call, stops_end, stops_lease, stops_listener,
-    stops_work, watch,
+    check_payer, decided, go_on, objection_to_call, objection_to_pass, stops_end, stops_lease,
+    stops_listener, stops_work, watch,
 };
 pub use reach::{RuleReach, rule_reach, rules_for};
 pub(crate) use votes::{Voter, is_request};

@@ -36,6 +36,9 @@ pub(super) struct Cast {
     pub(super) pays: Vec<bool>,
     /// True if it is of another run of a repeated activity than the place that is checked.
     pub(super) is_of_another_run: bool,
+    pub(super) has_word: bool,
+    /// The processes of its instance and of those between, if that has ended and its work has gone out under rules.
+    pub(super) spent_in: Vec<Arc<str>>,
 }
 
 /// The decisions and waivers of a family that still hold.
@@ -102,7 +105,12 @@ impl Evidence {
         self.waivers.extend(waivers.filter(|it| it.data.iter().all(is_unchanged)).cloned());
         for (child, call) in called::instances(ctx).into_iter().filter(|it| Some(it.0) != read) {
             called::inside(ctx, child, |there| {
-                self.add(there, force, (None, is_apart(call.branch)), None)
+                let (own, known) = (there.state(), self.casts.len());
+                self.add(there, force, (None, is_apart(call.branch)), None);
+                if own.outcome().is_some() && own.rule_checks().any(|it| !it.is_end) {
+                    let key = &own.definition().key;
+                    self.casts[known..].iter_mut().for_each(|it| it.spent_in.push(key.clone()));
+                }
             });
         }
     }
@@ -173,6 +181,8 @@ fn cast(
         may_be_request,
         pays,
         is_of_another_run: false,
+        has_word: word.is_some(),
+        spent_in: Vec::new(),
     })
 }
 

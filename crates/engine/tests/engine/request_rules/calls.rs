@@ -148,3 +148,23 @@ fn the_rule_of_a_call_for_one_item_is_met_behind_all_and_lapses_with_its_item() 
     family.child("complete b user=bob");
     assert_eq!(family.state(), "completed e");
 }
+
+#[test]
+fn a_second_call_does_not_pay_on_the_approvals_of_the_first() {
+    let second = CALL.replace("id=\"c\"", "id=\"d\"");
+    let mut family = Family::start(
+        &format!("start s -> c\nCALL\nflow c -> d\n{second}\nflow d -> e\nend e"),
+        &format!("{RULE}\n{}", PAYS.replace("assignee=bob", "users=fay,bob")),
+    );
+    family.child("complete b user=fay; complete-job pay");
+    family.child("complete b user=bob");
+    assert_eq!(place(&family.members[2]), "pay: cfo broken");
+}
+
+#[test]
+fn the_approver_of_a_rule_may_lower_what_a_call_pays() {
+    let mut family = Family::start(&caller(RULE), &PAYS.replace("bob", "fay"));
+    family.caller("complete a user=ann");
+    family.child("complete b user=fay $amount=80; complete-job pay");
+    assert_eq!(family.state(), "completed e");
+}

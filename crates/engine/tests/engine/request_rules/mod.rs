@@ -151,3 +151,38 @@ fn the_initiator_approves_neither_by_adding_somebody_nor_by_a_skip() {
     let chosen = "reassign a to=bob user=ines groups=admin reason=so; complete a user=bob";
     assert_eq!(run(&mut started(&file("user a who=ann -> pay")), chosen), "pay: own broken -bob");
 }
+
+#[test]
+fn closing_a_task_does_not_take_back_a_refusal() {
+    let file = format!(
+        "{CFO}\nstart s -> a\nuser a who=fay +onReject=line -> b\nuser b who=fay -> pay\n{PAY}"
+    );
+    cases(
+        &file,
+        &[
+            ("complete a user=fay decision=reject; complete b user=fay", "pay: cfo broken"),
+            ("complete a user=fay decision=reject; complete b user=fay decision=approve", "pay"),
+        ],
+    );
+}
+
+#[test]
+fn a_refusal_ends_the_approval_of_a_stand_in() {
+    let file = format!(
+        "{CFO} standIns=true\nstart s -> a\nuser a who=fay -> b\nuser b who=fay +onReject=line -> pay\n{PAY}"
+    );
+    let mut driver = before_start(&file);
+    run(
+        &mut driver,
+        "person fay roles=CFO away=ann:0:1000; start by=ines $amount=90000; wait 2000; complete a user=ann",
+    );
+    assert_eq!(run(&mut driver, "complete b user=fay decision=reject"), "pay: cfo broken");
+}
+
+#[test]
+fn a_deadline_passes_no_payment_that_a_rule_stops() {
+    let file = "rule id=two kind=approver_does_not_pay\nstart s -> a\nuser a who=ann -> p\n\
+                user p who=ann pays=true deadline=PT1H/pass -> e\nend e";
+    let stops = run(&mut started(file), "complete a user=ann; wait 3600001");
+    assert!(stops.starts_with("p: two broken"), "{stops}");
+}

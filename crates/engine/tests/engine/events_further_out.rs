@@ -1,0 +1,62 @@
+//! A changed value may have set off an event of a sub-process or of the process, and that may lead to a guard.
+
+use crate::one_account::Family;
+
+const BEHIND: &str = "user a who=cfo +guarded=amount -> b\nuser b who=bob -> pay\n\
+                      job pay pays=true -> e\nend e outcome=ok";
+
+fn around(work: &str, event: &str) -> String {
+    format!(
+        "start s -> p\nsub p -> b {{\nstart ps -> c\n{work}\nend pe outcome=x\n}}\n\
+         boundary up on=p {event} -> a\n{BEHIND}"
+    )
+}
+
+/// Where a request of 100 is once Bob has changed it to each of two amounts.
+fn after_changes(process: &str, called: &str) -> [String; 2] {
+    [200, 9000].map(|amount| {
+        let mut family = Family::start(process, called);
+        family.caller(&format!("complete b user=bob $amount={amount}"));
+        family.state()
+    })
+}
+
+#[test]
+fn a_call_is_made_again_if_it_would_escalate_to_its_sub_process() {
+    let called = "start s -> x\nxor x -> t [= amount > 1000], e default\n\
+                  end t escalation=UP outcome=t\nend e outcome=e";
+    assert_eq!(after_changes(&around("CALL\nflow c -> pe", "escalation=UP"), called), ["pay", "a"]);
+}
+
+#[test]
+fn a_check_may_have_thrown_an_error_to_its_sub_process() {
+    for (event, is_refused) in [("error=UP", true), ("duration=PT1H keep", false)] {
+        let mut family = Family::start(&around("job c -> pe", event), "start s -> e\nend e");
+        let printed = family.caller("complete-job c; complete b user=bob $amount=9000");
+        assert_eq!(printed.starts_with("! FIELD_NOT_ALLOWED"), is_refused, "{printed}");
+    }
+}
+
+#[test]
+fn a_condition_of_the_process_sees_what_is_made_of_the_new_value() {
+    let process = "start s -> k\neval k do==amount*2 result=gross -> b\nuser b who=bob -> pay\n\
+                   job pay -> e\nend e outcome=ok\nsub h event {\nstart hs condition==gross>1000 -> a\n\
+                   user a who=cfo +guarded=amount -> he\nend he outcome=checked\n}";
+    assert_eq!(after_changes(process, "start s -> e\nend e"), ["pay", "a"]);
+}
+
+#[test]
+fn a_condition_of_a_called_process_sees_the_new_value() {
+    let caller =
+        format!("start s -> c\nCALL\nflow c -> b\nboundary up on=c escalation=UP -> a\n{BEHIND}");
+    for (end, wanted) in [("escalation=UP", "a"), ("rejected", "rejected large")] {
+        let called = format!(
+            "start s -> m\nuser m who=tom -> e\nend e outcome=e\nsub h event {{\n\
+             start hs condition==amount>1000 -> he\nend he {end} outcome=large\n}}"
+        );
+        let mut family = Family::start(&caller, &called);
+        family.child("complete m user=tom");
+        family.caller("complete b user=bob $amount=9000");
+        assert_eq!(family.state(), wanted);
+    }
+}

@@ -1,0 +1,70 @@
+//! A variable that the file uses for two stages has its earlier value when the first is looked at again.
+
+use crate::one_account::Family;
+use crate::one_item::holders;
+
+const NOBODY: &str = "start s -> e\nend e";
+const PAY: &str = "job pay -> e\nend e";
+
+#[test]
+fn a_guard_is_not_asked_of_the_people_of_a_later_stage() {
+    let process = format!(
+        "start s -> w\neval w do==\"cfo\" result=who -> a\nuser a assignee==who +guarded=amount -> v\n\
+         eval v do==\"clerk\" result=who -> b\nuser b assignee==who -> pay\n{PAY}"
+    );
+    for change in [
+        "complete b user=clerk $amount=9000",
+        "return b user=clerk to=a $amount=9000",
+        "return b user=clerk to=a resubmit=straight_back $amount=9000",
+    ] {
+        let mut family = Family::start(&process, NOBODY);
+        family.caller(&format!("complete a user=cfo; {change}"));
+        assert_eq!(holders(&family), ["cfo"], "{change}");
+        family.caller("complete a user=cfo");
+        assert_eq!(holders(&family), ["clerk"], "{change}");
+    }
+}
+
+#[test]
+fn the_limit_of_a_later_stage_spares_no_guard() {
+    let first = [
+        "xor x -> a [= amount > limit], v default\nuser a who=cfo +guarded=amount -> v",
+        "user x who=cfo +guarded=amount +autoSkip==amount<limit -> v",
+        "eval x do==amount*2 result=gross -> g\nxor g -> a [= gross > limit], v default\n\
+         user a who=cfo +guarded=amount -> v",
+    ];
+    for stage in first {
+        let process = format!(
+            "start s -> w\neval w do==1000 result=limit -> x\n{stage}\neval v do==50000 result=limit -> y\n\
+             xor y -> top [= amount > limit], b default\nuser top who=ceo +guarded=amount -> b\n\
+             user b assignee=clerk -> pay\n{PAY}"
+        );
+        for (amount, wanted) in [(200, vec![]), (9000, vec!["cfo"])] {
+            let mut family = Family::start(&process, NOBODY);
+            family.caller(&format!("complete b user=clerk $amount={amount}"));
+            assert_eq!(holders(&family), wanted, "{stage}");
+        }
+    }
+}
+
+#[test]
+fn a_call_is_not_made_again_with_the_input_of_a_later_one() {
+    let call = |id: &str, input: &str| {
+        format!(
+            "<callActivity id=\"{id}\" calledElement=\"child\"><extensionElements>\
+             <camunda:in variables=\"all\"/>{input}<camunda:out variables=\"all\"/>\
+             </extensionElements></callActivity>"
+        )
+    };
+    let (c, d) =
+        (call("c", ""), call("d", "<camunda:in sourceExpression=\"cfo\" target=\"who\"/>"));
+    let mut family = Family::of(
+        &format!("start s -> c\n{c}\nflow c -> d\n{d}\nflow d -> pay\n{PAY}"),
+        "start s -> a\nuser a assignee==who +guarded=amount -> e\nend e",
+    );
+    family.caller("start by=ines $amount=100 $who=\"tom\"");
+    family.child("complete a user=tom");
+    family.child("complete a user=cfo $amount=9000");
+    assert!(!family.child("complete a user=tom").starts_with('!'));
+    assert_eq!(family.state(), "d");
+}
