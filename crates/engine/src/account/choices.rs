@@ -370,7 +370,9 @@ impl LeftOut {
         let is_guarding = |at: &ElementIndex| made.iter().any(|it| concerns(ctx, *at, it, false));
         self.near.iter().any(|it| concerns(ctx, *it, name, is_by_submit == Some(true)))
             || self.near.iter().chain(&self.far).any(is_guarding)
-            || (self.refuses && made.iter().any(|it| is_guarded(ctx, it)))
+            || (self.refuses
+                && (made.iter().any(|it| is_guarded(ctx, it))
+                    || calls::is_guarded_by_callers(ctx, name)))
     }
 }
 

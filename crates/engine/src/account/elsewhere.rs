@@ -17,7 +17,7 @@ use super::{
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::element::{compensation, waiting};
-use crate::event::{BranchStopped, DebtKind};
+use crate::event::{BranchStopped, DebtKind, TaskOrigin};
 use crate::instance::{ActivityState, Instance, Measure, Place, Stage, Visit};
 use crate::key::LocalId;
 use crate::{approval, is_refusal};
@@ -39,6 +39,8 @@ impl Others {
             reminded(ctx, branch).into_iter().filter(|_| !calls::leads_to_payment(ctx, element));
         let hosts = hosts.map(Point::In);
         let mut behind = still_to_come(definition, &[Point::In(element)]);
+        // What an event has started beside the flow does not wait for that.
+        behind.retain(|it| ctx.model.is_main(*it) || !ctx.model.is_main(element));
         behind.extend(can_reach(definition, hosts, None).into_iter().map(Point::element));
         let mut tokens = tokens(state);
         tokens.retain(|(it, _)| {
@@ -188,7 +190,13 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     let steps = state.inserted().iter().filter(|(id, _)| state.account().visits_before(**id) > 0);
     let is_behind =
         |node: &ElementIndex| still_to_come(definition, &[Point::Out(*node)]).contains(&element);
-    nodes.extend(steps.map(|(_, it)| it.element).chain(with_open_steps(ctx)).filter(is_behind));
+    nodes.extend(
+        steps
+            .map(|(_, it)| it.element)
+            .chain(with_open_steps(ctx))
+            .chain(reopened(ctx))
+            .filter(is_behind),
+    );
     // The flow has gone back to before these forks, and this branch has stayed.
     let regions = state.branches_around(branch).map(|it| state.branch(it).region);
     let forks = regions.filter(|it| state.is_aside(*it)).filter_map(|it| state.region(it).element);
@@ -217,6 +225,16 @@ fn with_open_steps(ctx: &Ctx<'_>) -> Vec<ElementIndex> {
     let tasks = state.activities().having(Measure::Tasks).filter(|(task, _)| {
         approval::step_of(state, **task)
             .is_some_and(|it| !waivers::covers(ctx, DebtKind::Step, it.0.into()))
+    });
+    tasks.map(|it| it.1.element).collect()
+}
+
+/// The tasks that an administrator has opened again. A join may have counted an earlier token from there.
+fn reopened(ctx: &Ctx<'_>) -> Vec<ElementIndex> {
+    let state = ctx.state();
+    let tasks = state.activities().having(Measure::Tasks).filter(|(id, it)| {
+        let origin = state.task(**id).map(|it| &it.origin);
+        it.visit > 1 && matches!(origin, Some(TaskOrigin::Back(kind)) if kind.is_of_administrator())
     });
     tasks.map(|it| it.1.element).collect()
 }

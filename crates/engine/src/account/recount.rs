@@ -376,6 +376,14 @@ struct Write<'w> {
 fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> bool {
     let vote = write.change.writer.as_ref().map(|it| it.vote);
     let decided = ctx.state().decisions().iter().find(|it| Some(it.revision) == vote);
+    // The way behind a task stays only if the task gives what it gave.
+    let is_made_again = |at: ElementIndex| {
+        let mut visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+        !ctx.model.builds_on(write.name)
+            && visits.any(|it| {
+                it.element == at && it.done.is_some() && it.straight_back.is_some() && it.left == 0
+            })
+    };
     let has_made_it = |at: &ElementIndex| {
         let is_its_way = match ctx.element(*at).kind {
             ElementKind::UserTask(_) => {
@@ -386,7 +394,7 @@ fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> 
             }
             _ => write.change.writer.is_none(),
         };
-        is_its_way && calls::computes(ctx, ctx.model, *at, write.name)
+        is_its_way && !is_made_again(*at) && calls::computes(ctx, ctx.model, *at, write.name)
     };
     write.by.is_none()
         && write.change.occasion == Occasion::Other

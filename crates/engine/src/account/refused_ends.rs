@@ -27,6 +27,8 @@ struct Refused<'a> {
     refusals: Vec<Spot>,
     /// False in a branch that an event has started beside the flow.
     is_main: bool,
+    /// True if it counts for the outcome: it is in the flow, or a task that speaks for the request has led there.
+    is_decisive: bool,
 }
 
 fn refusing<'a>(ctx: &Ctx<'a>, element: ElementIndex) -> Option<&'a EndEvent> {
@@ -73,7 +75,9 @@ fn standing<'a>(ctx: &Ctx<'a>) -> Vec<Refused<'a>> {
             refused.iter().copied().filter(|it| is_read_by(it, &before)).collect();
         let is_settled = !refusals.is_empty() && refusals.iter().all(|it| is_read_by(it, &behind));
         let is_main = ctx.model.is_main(visit.element);
-        (!is_settled).then_some(Refused { spot: *spot, end, refusals, is_main })
+        let is_decisive = is_main
+            || refusals.iter().any(|it| ctx.model.is_decisive_beside(it.visit(state).element));
+        (!is_settled).then_some(Refused { spot: *spot, end, refusals, is_main, is_decisive })
     });
     found.collect()
 }
@@ -96,7 +100,7 @@ fn was_done_again(ctx: &Ctx<'_>, branch: LocalId) -> bool {
 impl Refused<'_> {
     /// True for work that this end concerns. The end of a sub-process concerns what lies behind it. That of a
     /// branch of the process concerns all other branches, if people have refused or have not answered again,
-    /// and their payments in any case. That of a branch beside the flow concerns only payments.
+    /// and their payments in any case. That of a branch beside the flow concerns only payments, unless it is decisive.
     fn concerns(&self, ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
         let (state, definition) = (ctx.state(), ctx.model.definition());
         let path = &state.branch(self.spot.branch).path;
@@ -112,7 +116,7 @@ impl Refused<'_> {
             && !refusals::has_set_off(ctx, chose_at, (branch, element))
             && !state.is_of_another_run(self.spot.branch, branch)
             && match ctx.element(first).parent {
-                _ if !self.is_main => is_payment,
+                _ if !self.is_main => is_payment || self.is_decisive,
                 Some(_) => still_to_come(definition, &[Point::Out(first)]).contains(&element),
                 None => {
                     is_payment
@@ -189,7 +193,7 @@ pub(crate) fn end_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
 
 /// Those that count for the outcome.
 pub(super) fn counting<'a>(ctx: &Ctx<'a>) -> impl Iterator<Item = &'a EndEvent> + use<'a> {
-    standing(ctx).into_iter().filter(|it| it.is_main).map(|it| it.end)
+    standing(ctx).into_iter().filter(|it| it.is_decisive).map(|it| it.end)
 }
 
 /// True if one stands in a branch beside the flow.
@@ -199,7 +203,7 @@ pub(super) fn has_one_beside(ctx: &Ctx<'_>) -> bool {
 
 /// The last token has ended. Does the same instead of an approval.
 pub(crate) fn end_if_one_stands(ctx: &mut Ctx<'_>) -> bool {
-    let first = standing(ctx).into_iter().find(|it| it.is_main);
+    let first = standing(ctx).into_iter().find(|it| it.is_decisive);
     end_with(ctx, first)
 }
 

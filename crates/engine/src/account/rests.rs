@@ -31,17 +31,19 @@ use crate::instance::{
     ActivityState, Holder, Instance, Measure, Opening, Place, Transition, Visit,
 };
 use crate::key::LocalId;
-use crate::model::Model;
+use crate::model::{self, Model};
 use crate::people;
+use crate::rights::reserved::{has_own_form, reserved};
 
 /// True if a node guards a variable.
 pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let is_of_start = || {
-        if ctx.model.is_in_start_form(name) {
+        if is_field_of_start(ctx.model, name) {
             return true;
         }
-        if !ctx.model.definition().form.is_empty() {
-            return ctx.model.field(name).is_some_and(|field| !field.later);
+        // The form of another engine says nothing about the start. Beside one's own, a start may bring more.
+        if has_own_form(ctx.model) && !is_beside_form(ctx, name) {
+            return false;
         }
         // A local variable of the same name says nothing about that of the process.
         let is_local = ctx.state().variable_in(Instance::ROOT_REGION, name).is_none();
@@ -62,6 +64,15 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let guarded = &rules_of(ctx, node).guarded;
     guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_initiator())))
         || locals::is_guarded_as_local(ctx, node, name)
+}
+
+/// True for a variable of the process that a start could have brought, although it is no field.
+fn is_beside_form(ctx: &Ctx<'_>, name: &str) -> bool {
+    let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
+    ctx.state().variable_in(Instance::ROOT_REGION, name).is_some()
+        && reserved(ctx.model, name).is_none()
+        && ctx.model.field(name).is_none_or(|it| it.is_foreign)
+        && results.all(|it| it != name)
 }
 
 /// True if a task of the initiator has asked for a variable or has sent it before a revision, here or in a called
@@ -392,6 +403,7 @@ pub(crate) fn may_be_outdated(ctx: &Ctx<'_>) -> bool {
     state.account().has_changes()
         && (state.account().submitted_at() > 0
             || ctx.model.has_calls()
+            || state.parent().is_some()
             || ctx.model.guards_derived()
             || guarded.iter().any(has_changed))
 }

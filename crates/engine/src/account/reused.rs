@@ -14,8 +14,8 @@ use crate::key::LocalId;
 use crate::model;
 
 /// True if an element gives a variable a value for the stage behind it: something there chooses by it, and it is
-/// neither a count, nor made of a decision, nor a record of work. A call hands back the inputs that it has made.
-pub(crate) fn is_for_next_stage(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+/// neither made of a decision nor a record of work. A call hands back the inputs that it has made.
+fn is_for_next_stage(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
     let (model, source) = (ctx.model, ctx.element(element));
     let is_input = matches!(&source.kind, ElementKind::CallActivity(call) if called::takes_all(source, call))
         && calls::inputs(ctx, element).any(|it| it.target == [name] && !model.copies(it, name));
@@ -27,18 +27,17 @@ pub(crate) fn is_for_next_stage(ctx: &Ctx<'_>, element: ElementIndex, name: &str
         })
     };
     (is_input || (model::results(source).any(|it| it == name) && is_read_behind()))
-        && !model.builds_on(name)
         && !model.is_computed_from_result(name)
         && !calls::records_work(model, name)
         && !choices::is_guarded(ctx, name)
 }
 
 /// The values that such variables had at a revision, if a later stage has others.
-pub(super) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Variables {
+pub(crate) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Variables {
     let state = ctx.state();
     let is_reused = |name: &str| {
         let has_written =
-            |it: &Visit| it.gave > since && (it.gave..it.left).contains(&state.changed_at(name));
+            |it: &Visit| it.gave > since && state.account().was_changed(name, it.gave, it.left);
         let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
         visits.any(|it| has_written(it) && is_for_next_stage(ctx, it.element, name))
     };

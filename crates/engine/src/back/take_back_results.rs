@@ -15,7 +15,7 @@ use super::straight_back;
 use crate::account::{Point, calls, can_approve, can_reach, choices, rests, reused};
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{Change, DECISION, Holder, Visit, is_digest};
+use crate::instance::{Change, DECISION, Holder, Instance, Visit, is_digest};
 use crate::model;
 
 pub(super) use spared::skips_itself;
@@ -34,6 +34,7 @@ pub(super) fn of<'v>(
 ) -> GivenBack {
     let undone = straight_back::with_kept_ways(ctx.state(), undone);
     let mut values = before(ctx, &undone);
+    values.extend(before_reuse(ctx, &undone));
     values.retain(|(_, name), _| !causes.iter().any(|it| **it == **name) || ctx.model.grows(name));
     values.extend(counts::without(ctx, &undone));
     // An object also holds what others have entered.
@@ -56,6 +57,14 @@ pub(super) fn flags<'v>(
     values.extend(before_reuse(ctx, &undone));
     values.extend(counts::without(ctx, &undone));
     given_back(ctx, values)
+}
+
+/// The same for the move of an administrator. That keeps all but what was set for a later stage.
+pub(super) fn of_later_stages<'v>(
+    ctx: &'v Ctx<'_>,
+    undone: impl Iterator<Item = &'v Visit>,
+) -> GivenBack {
+    given_back(ctx, before_reuse(ctx, &Vec::from_iter(undone)))
 }
 
 /// The same when the flow is to go straight back from a visit. The way behind it stays, so only what the visit
@@ -101,19 +110,24 @@ fn before_flags(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier {
     values
 }
 
-/// The values of an earlier stage, if the family has guards.
+/// The values of an earlier stage that something here has chosen by, if the family has guards.
 fn before_reuse(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
-    let is_reused = |name: &str| {
-        let makers = undone.iter().filter(|it| reused::is_for_next_stage(ctx, it.element, name));
+    let since = undone.iter().map(|it| it.gave).min().filter(|_| calls::has_guards(ctx));
+    let Some(since) = since else { return Earlier::new() };
+    let is_read = |name: &str| {
         let readers = ctx.model.choosing_by(name);
         let reads =
             |at: ElementIndex| readers.contains(&at) || calls::is_named_by_called(ctx, at, name);
-        let first = makers.map(|it| it.gave).min();
-        undone.iter().any(|it| first.is_some_and(|first| it.gave < first) && reads(it.element))
+        undone
+            .iter()
+            .any(|it| reads(it.element) && !ctx.state().account().was_changed(name, since, it.gave))
     };
-    let mut values = if calls::has_guards(ctx) { before(ctx, undone) } else { Earlier::new() };
-    values.retain(|(_, name), before| before.is_some() && is_reused(name));
+    let mut values = reused::earlier_values(ctx, Instance::ROOT_BRANCH, since);
+    values.retain(|name, _| !ctx.model.builds_on(name) && is_read(name));
     values
+        .into_iter()
+        .map(|(name, it)| ((Holder::Region(Instance::ROOT_REGION), name), Some(it)))
+        .collect()
 }
 
 /// The values from before these visits, of their results that nobody else has changed since.
@@ -133,15 +147,15 @@ fn before(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
     values
 }
 
-/// True if a step of another branch has computed a variable after these visits. To set the same value again is no
+/// True if a step of another branch, or a task that was asked again, has computed a variable after these visits. To set the same value again is no
 /// change, but that step needs it too.
 fn was_set_beside(ctx: &Ctx<'_>, undone: &[&Visit], holder: Holder, name: &str) -> bool {
     let (state, Holder::Region(region)) = (ctx.state(), holder) else { return false };
     let last = undone.iter().filter(|it| makes(ctx, it.element, name)).map(|it| it.gave).max();
     state.visits_in(vec![region]).into_iter().any(|(_, it)| {
-        it.left > 0
-            && last.is_some_and(|last| it.gave > last)
-            && rests::is_script(&ctx.element(it.element).kind)
+        last.is_some_and(|last| it.gave > last)
+            && (it.done.is_some()
+                || (it.left > 0 && rests::is_script(&ctx.element(it.element).kind)))
             && makes(ctx, it.element, name)
     })
 }
@@ -164,11 +178,7 @@ fn has_written(ctx: &Ctx<'_>, visit: &Visit, (at, change): (u64, &Change), name:
     };
     // A call also hands back what its people have changed.
     let is_new = || change.before.iter().any(|it| &*it.0 == name && it.1.is_none());
-    let is_input = || reused::is_for_next_stage(ctx, element, name);
-    is_then
-        && (is_script
-            || (is_call(ctx, element) && (is_new() || is_input()))
-            || makes(ctx, element, name))
+    is_then && (is_script || (is_call(ctx, element) && is_new()) || makes(ctx, element, name))
 }
 
 /// True if the file computes a variable at an element, or in the process that this calls.

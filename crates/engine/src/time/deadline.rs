@@ -135,8 +135,12 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     let speaks_for = if word.is_some() { WorkItem::is_pending } else { WorkItem::is_open };
     let had_no_time =
         (activity.visit > 1 && was_over).then_some("it was over before the task was opened again");
+    let objection = || {
+        word.is_none_or(crate::is_yes)
+            .then(|| crate::account::rules::objection_to_pass(ctx, task))?
+    };
     let why = who_must_decide(ctx, task, rules, speaks_for).or(had_no_time).map(str::to_owned);
-    if let Some(why) = why.or_else(|| crate::account::rules::objection_to_pass(ctx, task)) {
+    if let Some(why) = why.or_else(objection) {
         let why = format!("its deadline approves it, and {why}");
         return trouble(ctx, task, IncidentCode::NoParticipant, &why);
     }

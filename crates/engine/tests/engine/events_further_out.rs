@@ -60,3 +60,40 @@ fn a_condition_of_a_called_process_sees_the_new_value() {
         assert_eq!(family.state(), wanted);
     }
 }
+
+#[test]
+fn a_handler_for_failed_payments_does_not_freeze_the_amount() {
+    let process = "start s -> mail\njob mail -> a\nuser a who=cfo +guarded=amount -> pay\n\
+                   job pay -> e\nend e outcome=ok\nsub h event {\nstart hs error=FAILED -> he\n\
+                   end he outcome=failed rejected\n}";
+    let mut family = Family::start(process, "start s -> e\nend e");
+    family.caller("complete-job mail; complete a user=cfo $amount=90");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_call_pays_no_value_that_would_have_led_to_a_guard_of_its_caller() {
+    let pays = "user b who=bob -> pay\njob pay pays=true -> e\nend e outcome=paid";
+    let caller = |event: &str| {
+        format!(
+            "start s -> c\nCALL\nflow c -> e\nboundary up on=c {event} -> a\n\
+             user a who=cfo +guarded=amount -> e\nend e"
+        )
+    };
+    let escalates = format!(
+        "start s -> x\nxor x -> t [= amount > 1000], b default\nend t escalation=UP outcome=up\n{pays}"
+    );
+    let mut family = Family::start(&caller("escalation=UP"), &escalates);
+    family.child("complete b user=bob $amount=9000");
+    assert_eq!(family.state(), "a");
+
+    let beside = "start s -> f\nand f -> a, c\nuser a who=cfo +guarded=amount -> j\nCALL\nflow c -> j\nand j -> e\nend e";
+    for (caller, first) in
+        [(caller("condition==amount>1000"), "wait 1"), (beside.into(), "complete a user=cfo")]
+    {
+        let mut family = Family::start(&caller, &format!("start s -> b\n{pays}"));
+        family.caller(first);
+        let printed = family.child("complete b user=bob $amount=9000");
+        assert!(printed.starts_with("! FIELD_NOT_ALLOWED"), "{printed}");
+    }
+}

@@ -16,6 +16,7 @@ fn a_guard_is_not_asked_of_the_people_of_a_later_stage() {
         "complete b user=clerk $amount=9000",
         "return b user=clerk to=a $amount=9000",
         "return b user=clerk to=a resubmit=straight_back $amount=9000",
+        "reroute to=a user=root groups=admin reason=so",
     ] {
         let mut family = Family::start(&process, NOBODY);
         family.caller(&format!("complete a user=cfo; {change}"));
@@ -67,4 +68,19 @@ fn a_call_is_not_made_again_with_the_input_of_a_later_one() {
     family.child("complete a user=cfo $amount=9000");
     assert!(!family.child("complete a user=tom").starts_with('!'));
     assert_eq!(family.state(), "d");
+}
+
+#[test]
+fn a_return_to_the_second_stage_leaves_the_first_its_people() {
+    let stage = |id: &str, who: &str, next: &str| {
+        format!(
+            "eval w{id} do==\"{who}\" result=who -> {id}\nuser {id} assignee==who +guarded=amount -> {next}\n"
+        )
+    };
+    let stages =
+        [stage("a", "tom", "wb"), stage("b", "cfo", "wc"), stage("c", "clerk", "pay")].concat();
+    let mut family = Family::start(&format!("start s -> wa\n{stages}{PAY}"), NOBODY);
+    family.caller("complete a user=tom; complete b user=cfo; return c user=clerk to=b");
+    family.caller("complete b user=cfo $amount=9000");
+    assert_eq!(holders(&family), ["tom"]);
 }

@@ -220,3 +220,30 @@ fn only_a_waiver_lets_a_payment_past_a_reject_beside_the_flow() {
     says(&family.caller(&skip), "WAIVED");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn the_rejected_end_of_a_guard_beside_the_flow_rejects_the_request() {
+    let tasks = late("e", "+guarded=amount -> x");
+    let process = format!(
+        "start s -> a\n{tasks}\nxor x -> no [= decision = \"reject\"], side default\n\
+         end no outcome=no rejected\nend side outcome=side\nend e outcome=ok"
+    );
+    let (refuses, approves) = ("complete d user=dora decision=reject", "complete a user=ann");
+    for acts in [[refuses, approves], [approves, refuses]] {
+        assert_eq!(ends(&process, &acts.join("; ")), "rejected no");
+    }
+}
+
+#[test]
+fn a_payment_in_a_sub_process_waits_for_the_guard_beside_that() {
+    let mut family = Family::start(
+        "start s -> p\nsub p -> e {\nstart ps -> a\nuser a who=ann -> pay\njob pay pays=true -> pe\n\
+         end pe outcome=x\n}\nboundary t on=p duration=PT1H keep -> d\n\
+         user d who=dora +guarded=amount -> side\nend side outcome=side\nend e outcome=ok",
+        "start s -> e\nend e",
+    );
+    family.caller("wait 3600000; complete d user=dora; complete a user=ann $amount=900");
+    assert!(family.caller("complete-job pay").starts_with('!'));
+    family.caller("complete d user=dora; complete-job pay");
+    assert_eq!(family.state(), "completed ok");
+}

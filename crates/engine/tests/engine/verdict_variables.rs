@@ -237,3 +237,24 @@ fn a_call_whose_task_was_not_decided_leaves_no_approval_of_another() {
         assert_eq!(family.state(), "rejected refused", "{caller}");
     }
 }
+
+#[test]
+fn a_guard_that_is_asked_again_sets_its_verdict_anew() {
+    let (a, b) =
+        (bound("a", "ann", "<quorate:approval guarded=\"amount\"/>"), bound("b", "bob", ""));
+    let process = format!(
+        "start s -> a\n{a}\nflow a -> y\nxor y -> no [= ok = false], b default\n{b}\nflow b -> z\n\
+         xor z -> amend [= ok = false], pay default\nuser amend assignee=ines -> b\n\
+         job pay -> e\nend e outcome=paid\nend no outcome=refused rejected"
+    );
+    let changed = "complete a user=ann; complete b user=bob decision=reject; complete amend user=ines $amount=900";
+    let mut family = Family::start(&process, "start s -> e\nend e");
+    family.caller(&format!("{changed}; complete a user=ann decision=reject"));
+    assert_eq!(family.state(), "rejected refused");
+
+    let plain = format!("start s -> a\n{a}\nflow a -> x\n{}", LINES.replace("-> pay [", "-> b ["));
+    let mut family =
+        Family::start(&format!("{plain}\nuser b assignee=bob -> pay"), "start s -> e\nend e");
+    family.caller("complete a user=ann; complete b user=bob $amount=900; complete a user=ann");
+    assert_eq!(family.state(), "pay");
+}

@@ -83,3 +83,19 @@ fn it_does_not_matter_how_the_call_ends_or_when_the_value_comes() {
         assert!(family.state().contains(STOPS), "{behind}: {}", family.state());
     }
 }
+
+#[test]
+fn a_star_guards_all_that_the_start_has_brought_whatever_forms_there_are() {
+    let of_task = "<userTask id=\"b\" camunda:assignee=\"bob\"><extensionElements><camunda:formData>\
+                   <camunda:formField id=\"note\" type=\"string\"/></camunda:formData></extensionElements></userTask>";
+    let own = "<extensionElements><form:fields xmlns:form=\"https://quorate.dev/form\">\
+               <form:field name=\"note\" type=\"text\"/></form:fields></extensionElements>";
+    for (form, task) in [("", of_task), (own, "<userTask id=\"b\" camunda:assignee=\"bob\"/>")] {
+        let process = format!(
+            "{form}\nstart s -> a\nuser a who=cfo +guarded=* -> b\n{task}\nflow b -> pay\njob pay -> e\nend e"
+        );
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.caller("complete a user=cfo; complete b user=bob $amount=9000");
+        assert_eq!(family.state(), "a", "{process}");
+    }
+}

@@ -12,8 +12,8 @@ use expr::Value;
 use super::results::has_later_visit;
 use super::stale::{Made, Stale, Values};
 use super::{Step, Walk, began_at};
-use crate::account::choices::LeftOut;
-use crate::account::{Point, refusals, rests};
+use crate::account::choices::{self, LeftOut};
+use crate::account::{Point, calls, refusals, rests};
 use crate::command::Variables;
 use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
@@ -187,19 +187,24 @@ impl Walk<'_, '_> {
         by_event.map_or(Point::Out(step.visit.element), Point::In)
     }
 
-    /// An element could have thrown something to its own events, or to those of the scopes around it. Out there, a
-    /// worker counts only for an error with a code, because an event for all errors is for failures.
+    /// An element could have thrown something to its own events, or to those of the scopes around it. Out there, the
+    /// error of a worker counts only if it has a code, and the scope is a check: one without people or payments.
     pub(super) fn judge_thrown(&mut self, step: Step<'_>, cause: &Stale, is_drawn: bool) {
         let (ctx, element) = (self.ctx, step.visit.element);
         self.judge_exits(step, cause, |it| refusals::catches_thrown(ctx, it));
-        let scopes = Vec::from_iter(ctx.model.around(element).skip(1));
+        let is_check = |scope: &ElementIndex| {
+            let mut inside =
+                choices::all(ctx).filter(|at| ctx.model.around(*at).any(|it| it == *scope));
+            !inside.any(|it| {
+                matches!(ctx.element(it).kind, ElementKind::UserTask(_))
+                    || calls::leads_to_payment(ctx, it)
+            })
+        };
+        let scopes =
+            Vec::from_iter(ctx.model.around(element).skip(1).filter(|it| is_drawn || is_check(it)));
         let boundary = scopes.iter().flat_map(|it| &ctx.element(*it).boundary);
-        let starts = scopes
-            .iter()
-            .copied()
-            .map(Some)
-            .chain([None])
-            .flat_map(|it| ctx.model.event_starts(it));
+        let all = scopes.iter().copied().map(Some).chain(is_drawn.then_some(None));
+        let starts = all.flat_map(|it| ctx.model.event_starts(it));
         let catches = |it: &Trigger| match it {
             Trigger::Error(error) => is_drawn || error.code.is_some(),
             Trigger::Escalation(_) => is_drawn,
@@ -217,10 +222,16 @@ impl Walk<'_, '_> {
         for &event in ctx.model.event_starts(None) {
             for trigger in triggers(ctx.element(event)) {
                 let Trigger::Condition { condition, .. } = trigger else { continue };
-                let read = ctx
-                    .model
-                    .read_by(condition)
-                    .filter(|it| ctx.state().variable(branch, it).is_some());
+                let is_made = |name: &&Arc<str>| {
+                    self.values.cause([name]).is_some_and(|it| it.is_by_file)
+                        || ctx
+                            .state()
+                            .effects()
+                            .records()
+                            .values()
+                            .any(|it| it.answered.contains(*name))
+                };
+                let read = ctx.model.read_by(condition).filter(is_made);
                 let Some(cause) = self.values.cause(read) else { continue };
                 let value = evaluate::value_with(ctx, branch, condition, &self.values.known());
                 if !cause.is_known() || value.is_ok_and(|it| it == Value::Bool(true)) {

@@ -197,8 +197,8 @@ impl Case<'_> {
         casts.filter(|it| it.approves && !it.pays[self.index] && !it.is_of_another_run)
     }
 
-    /// True for an approval of these values, if nobody has refused in the same place since. A task that is closed without
-    /// a word does not take back a refusal. Each instance of a process needs approvals of its own for its payments.
+    /// True for an approval of these values, if nobody has refused in the same place since.
+    /// Each instance of a process needs approvals of its own for its payments.
     fn counts(&self, approval: &Cast, values: &Variables) -> bool {
         let moment = |it: &Cast| (it.counted.at, it.counted.vote);
         let people = |it: &'_ Cast| {
@@ -208,10 +208,7 @@ impl Case<'_> {
             !it.approves
                 && !it.is_of_another_run
                 && people(it).any(|one| people(approval).any(|other| is_same_name(&one, &other)))
-                && (moment(it) > moment(approval)
-                    || (!approval.has_word
-                        && !approval.note.is_step
-                        && it.counted.node != approval.counted.node))
+                && moment(it) > moment(approval)
         };
         let file = self.of.file.as_ref().filter(|_| self.of.origin.is_none());
         let is_spent = file.is_some_and(|it| approval.spent_in.contains(&it.key));

@@ -28,7 +28,8 @@ pub(super) struct Cast {
     pub(super) note: VoteNoted,
     /// False for a refusal, and for a word that holds the request back.
     pub(super) approves: bool,
-    /// True for a word with a way of its own, such as `abstain`. Nobody knows if it means yes.
+    /// True for a word with a way of its own, such as `abstain`, and for no word right after one's own refusal.
+    /// Nobody knows if it means yes.
     pub(super) is_unclear: bool,
     /// True if the initiator has made it in the first task, where it may be no more than her request.
     pub(super) may_be_request: bool,
@@ -36,7 +37,6 @@ pub(super) struct Cast {
     pub(super) pays: Vec<bool>,
     /// True if it is of another run of a repeated activity than the place that is checked.
     pub(super) is_of_another_run: bool,
-    pub(super) has_word: bool,
     /// The processes of its instance and of those between, if that has ended and its work has gone out under rules.
     pub(super) spent_in: Vec<Arc<str>>,
 }
@@ -172,7 +172,18 @@ fn cast(
         && !word.is_some_and(holds_back)
         && !task.is_some_and(|it| is_overruled(it, vote.task));
     let may_be_request = is_hers && !note.is_step && is_draft(ctx, vote.element, word);
-    let is_unclear = word.is_some_and(|it| weight::of(ctx, vote.element, it) > Weight::Plain);
+    let follows_own_refusal = || {
+        let last = state.decisions().iter().rev().find(|it| it.revision < vote.revision);
+        last.is_some_and(|it| {
+            it.operator == vote.operator
+                && it.element != vote.element
+                && it.decision.as_deref().is_some_and(crate::is_refusal)
+        })
+    };
+    let is_unclear = word.map_or_else(
+        || !note.is_step && follows_own_refusal(),
+        |it| weight::of(ctx, vote.element, it) > Weight::Plain,
+    );
     Some(Cast {
         counted,
         note,
@@ -181,7 +192,6 @@ fn cast(
         may_be_request,
         pays,
         is_of_another_run: false,
-        has_word: word.is_some(),
         spent_in: Vec::new(),
     })
 }

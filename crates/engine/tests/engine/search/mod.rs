@@ -13,7 +13,7 @@ use engine::{Library, NoLibrary};
 use self::processes::{CALLS, FORKS, JOINS, LOOPS, Process, SEQUENCES, VOTES, Variant};
 use crate::support::variables;
 
-/// Each family has to bring a fifth.
+/// Each of the five families has to bring its fifth. The joins come on top.
 const STATES_MIN: usize = 200_000 / 5;
 const LONG_STATES_MIN: usize = 20_000_000 / 5;
 
@@ -83,7 +83,9 @@ fn a_fork_approves_only_what_was_earned() {
 
 #[test]
 fn joins_in_stages_approve_only_what_was_earned() {
-    assert!(family(JOINS).contains("return"));
+    for variant in JOINS.iter().flat_map(Process::variants) {
+        sound(&variant, &["cy"], bounds(1));
+    }
 }
 
 #[test]
@@ -129,12 +131,6 @@ fn long_search_of_sequences() {
 #[ignore = "millions of states"]
 fn long_search_of_forks() {
     long_family(FORKS);
-}
-
-#[test]
-#[ignore = "millions of states"]
-fn long_search_of_joins() {
-    long_family(JOINS);
 }
 
 #[test]
