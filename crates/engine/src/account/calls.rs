@@ -5,13 +5,13 @@
 mod results;
 mod own_values;
 mod withheld;
+mod unasked;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
 
-use super::choices::LeftOut;
 use super::words::{EVERY, is_approval};
 use super::{Entry, Point, called, can_approve, handed_in, locals, refusals, rests, waivers, way};
 use crate::back::{self, rules_of};
@@ -32,6 +32,7 @@ pub(crate) use results::{
     computes, has_guards, has_rules, is_any_caller, is_named_by_called, is_named_by_callers, keeps,
     leads_to_payment, records_work,
 };
+pub(super) use unasked::is_guarded_by_callers;
 pub(super) use withheld::withheld;
 
 /// The id of the debt for values that were approved in a caller.
@@ -347,42 +348,13 @@ fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed) -> bool {
                 && !refusals::is_free_of(caller, call.branch, here, it.element)
         };
         rests::outdated(caller, Some(call.branch)).iter().any(counts)
-            || copies.keys().any(|it| sets_off_guard(caller, call, it))
+            || copies.keys().any(|it| unasked::sets_off_guard(caller, call, it))
             || rests::outdated_in_replaced_flow(caller).iter().any(counts)
             || waivers::outdated(caller, Some(call.branch)).iter().any(counts)
             || (!refusals::carries_one(caller, call.branch, here)
                 && changed_against_callers(caller, call.branch).iter().any(is_copy))
     };
     as_if_handed_back(ctx, change, outdates) == Some(true)
-}
-
-/// True if a condition at the boundary of a call holds for a variable, and leads to its guard or to a refusal.
-fn sets_off_guard(caller: &Ctx<'_>, call: &Activity, name: &str) -> bool {
-    let Some(visit) = caller.state().branch(call.branch).path.last() else { return false };
-    caller.element(call.element).boundary.iter().any(|event| {
-        let holds = |it: &&bpmn::Expression| {
-            caller.model.read_by(it).any(|it| &**it == name)
-                && evaluate::value(caller, call.branch, it) == Ok(true.into())
-        };
-        let [own, other] = [Point::Out(call.element), Point::In(*event)].map(|it| [it]);
-        matches!(caller.element(*event).kind, ElementKind::BoundaryEvent { interrupting: true, .. })
-            && caller.model.trigger_of(*event).iter().any(holds)
-            && LeftOut::between(caller, visit, &own, &other).is_concerned(caller, name, None)
-    })
-}
-
-/// True if a caller guards what it has handed in under a name, whether or not that guard was asked.
-pub(super) fn is_guarded_by_callers(ctx: &Ctx<'_>, name: &str) -> bool {
-    let Some(parent) = ctx.state().parent() else { return false };
-    let guards = |caller: &Ctx<'_>| {
-        let call = caller.state().activity(parent.call)?;
-        let mut own = caller.state().variables_seen(call.branch).into_keys();
-        Some(own.any(|own| {
-            handed(caller.model, call.element, &own).iter().any(|it| it == name)
-                && (super::choices::is_guarded(caller, &own) || is_guarded_by_callers(caller, &own))
-        }))
-    };
-    called::inside(ctx, parent.instance, guards) == Some(Some(true))
 }
 
 /// A node of a caller whose work would stay with the old value, if that caller asked again because of a change.
@@ -473,11 +445,11 @@ fn approved_for_call(
     let mut names = guarded_by_callers(caller, is_by_submit, depth);
     let counts = |node| !refusals::is_free_of(caller, call.branch, Point::In(call.element), node);
     names.extend(approved_at(caller, Some(call.branch), is_by_submit, &counts));
-    // So do those of other branches, unless they are about the item of a run.
+    // For a payment, those of other branches count too, unless they are about the item of a run.
     let is_of_all =
         |node| caller.model.around(node).all(|it| caller.element(it).extras().repeat.is_none());
     let is_beside = |node| node != call.element && is_of_all(node) && counts(node);
-    if call.branch != Instance::ROOT_BRANCH {
+    if call.branch != Instance::ROOT_BRANCH && leads_to_payment(caller, call.element) {
         names.extend(approved_at(caller, None, is_by_submit, &is_beside));
     }
     super::copies::add_sources(&mut names, caller, call.branch, call.element);

@@ -129,11 +129,12 @@ fn undecided_calls(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
     open.map(|it| it.1.element).collect()
 }
 
-/// True if a node of the flow has not been passed in this visit or a later one.
+/// True if a node that speaks for the request has not been passed in this visit or a later one.
 fn has_not_passed(ctx: &Ctx<'_>, node: ElementIndex, visit: u32) -> bool {
     let has_passed =
         |it: &Visit| it.element == node && it.number >= visit && (it.done.is_some() || it.left > 0);
-    ctx.model.is_main(node) && !ctx.state().visits_that_stand().iter().any(|it| has_passed(it.1))
+    ctx.model.speaks_for_request(node)
+        && !ctx.state().visits_that_stand().iter().any(|it| has_passed(it.1))
 }
 
 /// True in an event sub-process that a timer starts beside the flow, such as a reminder.

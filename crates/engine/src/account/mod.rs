@@ -137,51 +137,7 @@ impl Entry {
                 )
             }
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
-            DebtKind::Value if self.id == dropped::OF_EARLIER_CALL => {
-                earlier_rounds::told(ctx, self)
-            }
-            DebtKind::Value
-                if self.retry.is_some() && calls::withheld(ctx, self.spot).is_some() =>
-            {
-                format!(
-                    "the process that {node} called guards {names}, but the call has not handed that in: map it in the file, or rename it if it means something else"
-                )
-            }
-            DebtKind::Value
-                if self.retry.is_some() && handed_in::overwritten(ctx, self.spot).is_some() =>
-            {
-                format!(
-                    "{names} was changed in the process that {node} called, and what the call had made of it stayed old"
-                )
-            }
-            DebtKind::Value if self.retry.is_some() => {
-                format!(
-                    "the request has passed {node} only because {names} was overwritten, or is left from an undone round"
-                )
-            }
-            DebtKind::Value if self.id == calls::OF_CALLERS => {
-                format!(
-                    "{names} is not what a calling process has approved, and only that can ask again: set it to that value, or reroute the caller"
-                )
-            }
-            DebtKind::Value if waivers::is_outdated(ctx, self) => {
-                format!("{names} has changed since an administrator waived {node}")
-            }
-            DebtKind::Value if called::kept_there(ctx, self.spot).is_some() => {
-                format!("{names} was approved with another value in the process that {node} called")
-            }
-            DebtKind::Value if rests::is_replaced(ctx, self.element) => {
-                format!(
-                    "{names} has changed since {node} was decided, and an event has ended that flow: set it back"
-                )
-            }
-            DebtKind::Value if copies::are_of(ctx, self) => {
-                format!("the copy {names} in {node} has changed, and its source has not")
-            }
-            DebtKind::Value if way::is_decision(ctx.element(self.element)) => {
-                format!("{names} has changed since {node} was decided")
-            }
-            DebtKind::Value => format!("{names} has changed since {node} was passed"),
+            DebtKind::Value => self.value_told(ctx, node, &names),
             DebtKind::Branch => format!("a branch of {node} was not finished"),
             DebtKind::Decision if waivers::is_of_detour(ctx, self) => {
                 format!(
@@ -197,6 +153,50 @@ impl Entry {
             DebtKind::Step => format!("the temporary step{of} at {node} was not taken"),
             DebtKind::Check => format!("the check of {names} fails"),
             DebtKind::Signature => format!("{node} lacks the signature{of}"),
+        }
+    }
+
+    fn value_told(&self, ctx: &Ctx<'_>, node: &str, names: &str) -> String {
+        match self.id {
+            dropped::OF_EARLIER_CALL => earlier_rounds::told(ctx, self),
+            _ if self.retry.is_some() && calls::withheld(ctx, self.spot).is_some() => {
+                format!(
+                    "the process that {node} called guards {names}, but the call has not handed that in: map it in the file, or rename it if it means something else"
+                )
+            }
+            _ if self.retry.is_some() && handed_in::overwritten(ctx, self.spot).is_some() => {
+                format!(
+                    "{names} was changed in the process that {node} called, and what the call had made of it stayed old"
+                )
+            }
+            _ if self.retry.is_some() => {
+                format!(
+                    "the request has passed {node} only because {names} was overwritten, or is left from an undone round"
+                )
+            }
+            calls::OF_CALLERS => {
+                format!(
+                    "{names} is not what a calling process has approved, and only that can ask again: set it to that value, or reroute the caller"
+                )
+            }
+            _ if waivers::is_outdated(ctx, self) => {
+                format!("{names} has changed since an administrator waived {node}")
+            }
+            _ if called::kept_there(ctx, self.spot).is_some() => {
+                format!("{names} was approved with another value in the process that {node} called")
+            }
+            _ if rests::is_replaced(ctx, self.element) => {
+                format!(
+                    "{names} has changed since {node} was decided, and an event has ended that flow: set it back"
+                )
+            }
+            _ if copies::are_of(ctx, self) => {
+                format!("the copy {names} in {node} has changed, and its source has not")
+            }
+            _ if way::is_decision(ctx.element(self.element)) => {
+                format!("{names} has changed since {node} was decided")
+            }
+            _ => format!("{names} has changed since {node} was passed"),
         }
     }
 }

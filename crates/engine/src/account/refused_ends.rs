@@ -4,7 +4,7 @@
 //! Other tokens go on, because a line behind the sub-process may read the decision, or the flow may
 //! come to it again. But no work goes out past that end, and the instance does not end as approved.
 
-use bpmn::{ElementIndex, ElementKind, EndEvent, Repeat};
+use bpmn::{ElementIndex, ElementKind, EndEvent, OnReject, Repeat};
 
 use super::{
     Point, called, calls, can_approve, elsewhere, open_work, refusals, still_to_come, way,
@@ -75,8 +75,12 @@ fn standing<'a>(ctx: &Ctx<'a>) -> Vec<Refused<'a>> {
             refused.iter().copied().filter(|it| is_read_by(it, &before)).collect();
         let is_settled = !refusals.is_empty() && refusals.iter().all(|it| is_read_by(it, &behind));
         let is_main = ctx.model.is_main(visit.element);
-        let is_decisive = is_main
-            || refusals.iter().any(|it| ctx.model.is_decisive_beside(it.visit(state).element));
+        let speaks = |it: &Spot| {
+            let node = it.visit(state).element;
+            ctx.model.is_decisive_beside(node)
+                && back::rules_of(ctx, node).on_reject != OnReject::Line
+        };
+        let is_decisive = is_main || refusals.iter().any(speaks);
         (!is_settled).then_some(Refused { spot: *spot, end, refusals, is_main, is_decisive })
     });
     found.collect()

@@ -41,6 +41,10 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
         if is_field_of_start(ctx.model, name) {
             return true;
         }
+        // A start may give the variable of a decision its first value.
+        if ctx.model.verdicts().contains(name) {
+            return false;
+        }
         // The form of another engine says nothing about the start. Beside one's own, a start may bring more.
         if has_own_form(ctx.model) && !is_beside_form(ctx, name) {
             return false;

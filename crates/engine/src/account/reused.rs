@@ -37,7 +37,7 @@ pub(crate) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Vari
     let state = ctx.state();
     let is_reused = |name: &str| {
         let has_written =
-            |it: &Visit| it.gave > since && state.account().was_changed(name, it.gave, it.left);
+            |it: &Visit| it.gave >= since && state.account().was_changed(name, it.gave, it.left);
         let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
         visits.any(|it| has_written(it) && is_for_next_stage(ctx, it.element, name))
     };
@@ -45,6 +45,35 @@ pub(crate) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Vari
     changed
         .filter_map(rests::Changed::into_old)
         .filter(|it| !is_digest(&it.1) && is_reused(&it.0))
+        .collect()
+}
+
+/// What the way behind a task had made of the variables that the task has set again since a revision. If the flow
+/// jumps over that way, these are its values. Of what people have sent there, only that counts which chooses something.
+pub(crate) fn of_kept_way(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    kept: &[&Visit],
+    since: u64,
+) -> Variables {
+    let account = ctx.state().account();
+    let was_set_there = |name: &str| {
+        kept.iter().any(|it| {
+            model::results(ctx.element(it.element)).any(|it| it == name) && it.left > 0
+                || (account.was_changed(name, it.gave.saturating_sub(1), it.left)
+                    && !ctx.model.choosing_by(name).is_empty())
+        })
+    };
+    let counts = |name: &str| {
+        ctx.state().was_set_by_person(name)
+            && was_set_there(name)
+            && !ctx.model.builds_on(name)
+            && !choices::is_guarded(ctx, name)
+    };
+    let changed = rests::changed(ctx.state(), branch, since, 0).into_iter();
+    changed
+        .filter_map(rests::Changed::into_old)
+        .filter(|it| !is_digest(&it.1) && counts(&it.0))
         .collect()
 }
 

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{
-    Definition, ElementIndex, ElementKind, FlowIndex, Repeat, ServiceTask, SubProcessKind, Throw,
-    Trigger,
+    Definition, ElementIndex, ElementKind, FlowIndex, Repeat, ServiceTask, SubProcessKind, Text,
+    Throw, Trigger,
 };
 
 use crate::back::{self, Spot};
@@ -267,7 +267,7 @@ pub(super) fn way_of_refusal(
         };
         let mut next: Vec<ElementIndex> =
             reach::successors(definition, at).filter(|it| !is_beside(it)).collect();
-        next.extend(error_catchers(definition, at));
+        next.extend(catchers(definition, at));
         if matches!(it.kind, ElementKind::ParallelGateway) {
             keep_main(&mut next, &mut found);
         }
@@ -289,7 +289,7 @@ fn errand(
     while let Some(at) = todo.pop() {
         let it = definition.element(at);
         let is_loud = matches!(&it.kind, ElementKind::EndEvent(end) if end.rejected)
-            || !error_catchers(definition, at).is_empty();
+            || !catchers(definition, at).is_empty();
         if at == node || it.incoming.len() > 1 || is_loud || found.contains(&at) {
             return None;
         }
@@ -303,24 +303,30 @@ fn errand(
 pub(super) fn fails(definition: &Definition, at: ElementIndex) -> bool {
     matches!(&definition.element(at).kind, ElementKind::EndEvent(end)
         if end.throws.iter().any(|it| matches!(it, Throw::Error { .. })))
-        && error_catchers(definition, at).is_empty()
+        && catchers(definition, at).is_empty()
 }
 
-/// The events that may catch the error of an end.
-fn error_catchers(definition: &Definition, at: ElementIndex) -> Vec<ElementIndex> {
+/// The events that may catch what an end throws, and take its token.
+fn catchers(definition: &Definition, at: ElementIndex) -> Vec<ElementIndex> {
     let ElementKind::EndEvent(end) = &definition.element(at).kind else { return Vec::new() };
     let parent = |it: &ElementIndex| definition.element(*it).parent;
     let around: Vec<ElementIndex> = std::iter::successors(parent(&at), parent).collect();
+    let hears = |throw: &Throw, trigger: &Trigger| match (throw, trigger) {
+        (Throw::Error { code, .. }, Trigger::Error(it))
+        | (Throw::Escalation { code }, Trigger::Escalation(it)) => {
+            !matches!((code, &it.code), (Text::Literal(own), Some(other)) if own != other)
+        }
+        (throw, trigger) => matches!((throw, trigger), (Throw::Cancel, Trigger::Cancel)),
+    };
     let catches = |triggers: &[Trigger]| {
-        triggers.iter().any(|it| matches!(it, Trigger::Error(_)))
-            && end.throws.iter().any(|it| matches!(it, Throw::Error { .. }))
+        triggers.iter().any(|it| end.throws.iter().any(|throw| hears(throw, it)))
     };
     let all = (0u32..).map(ElementIndex).zip(&definition.elements);
     let found = all.filter(|(_, it)| match &it.kind {
-        ElementKind::BoundaryEvent { host, catch, .. } => {
+        ElementKind::BoundaryEvent { host, catch, interrupting: true, .. } => {
             around.contains(host) && catches(&catch.triggers)
         }
-        ElementKind::StartEvent(start) => {
+        ElementKind::StartEvent(start) if start.interrupting => {
             let scope = it.parent.and_then(|it| parent(&it));
             scope.is_none_or(|it| around.contains(&it)) && catches(&start.triggers)
         }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Who};
 use expr::Value;
 
-use crate::account::{Point, calls, choices, refusals, rests, waivers, words};
+use crate::account::{Point, calls, choices, refusals, rests, reused, waivers, words};
 use crate::approval::is_approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -80,7 +80,11 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         results.give(ctx, &[]);
         return false;
     }
+    let opened = ctx.state().account().opening(element).map_or(u64::MAX, |it| it.at);
+    let kept = plan.between[1..].iter().flat_map(|it| in_order(ctx.state(), branch, it));
+    let later = reused::of_kept_way(ctx, branch, &Vec::from_iter(kept.map(|it| it.1)), opened);
     ctx.emit(WentStraightBack { branch });
+    ctx.set_variables(branch, &later);
     // A task that nobody has returned from opens as if the flow had come to it.
     if matches!(ctx.element(target).kind, ElementKind::UserTask(_))
         && (plan.vote.is_some() || last.done.is_some())

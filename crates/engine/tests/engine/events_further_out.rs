@@ -97,3 +97,21 @@ fn a_call_pays_no_value_that_would_have_led_to_a_guard_of_its_caller() {
         assert!(printed.starts_with("! FIELD_NOT_ALLOWED"), "{printed}");
     }
 }
+
+#[test]
+fn a_refusal_stands_on_its_way_through_any_thrown_event() {
+    for (kind, thrown) in [("transaction", "cancel"), ("", "escalation=NO"), ("", "error=NO")] {
+        let process = format!(
+            "start s -> p\nsub p {kind} -> pay {{\nstart ps -> a\nuser a who=cfo -> x\n\
+             xor x -> mail [= decision = \"reject\"], pe default\njob mail -> out\n\
+             end out {thrown} outcome=out\nend pe outcome=in\n}}\nboundary b on=p {thrown} -> no\n\
+             boundary t on=p duration=PT1H -> pay\nboundary f on=p error=SMTP -> pay\n\
+             job pay -> e\nend e outcome=ok\nend no outcome=no rejected"
+        );
+        for event in ["wait 3600000", "error mail code=SMTP"] {
+            let mut family = Family::start(&process, "start s -> e\nend e");
+            family.caller(&format!("complete a user=cfo decision=reject; {event}"));
+            assert_eq!(family.state(), "rejected a", "{thrown}: {event}");
+        }
+    }
+}

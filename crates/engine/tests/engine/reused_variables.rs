@@ -84,3 +84,28 @@ fn a_return_to_the_second_stage_leaves_the_first_its_people() {
     family.caller("complete b user=cfo $amount=9000");
     assert_eq!(holders(&family), ["tom"]);
 }
+
+#[test]
+fn a_jump_keeps_what_the_way_has_made_of_a_result() {
+    let answers = |id: &str, user: &str, guard: &str| {
+        format!(
+            "<userTask id=\"{id}\" camunda:assignee=\"{user}\"><extensionElements><zeebe:ioMapping>\
+             <zeebe:output source=\"=answer\" target=\"ok\"/></zeebe:ioMapping>{guard}</extensionElements></userTask>"
+        )
+    };
+    let (a, b) =
+        (answers("a", "tom", "<quorate:approval guarded=\"amount\"/>"), answers("b", "cfo", ""));
+    let process = format!(
+        "start s -> a\n{a}\nflow a -> b\n{b}\nflow b -> c\nuser c who=cy -> x\n\
+         xor x -> pay [= ok], no default\n{PAY} outcome=paid\nend no outcome=no rejected"
+    );
+    for (answer, wanted) in [(true, "pay"), (false, "rejected no")] {
+        let mut family = Family::start(&process, NOBODY);
+        family.caller(&format!(
+            "complete a user=tom $answer=true; complete b user=cfo $answer={answer}"
+        ));
+        family.caller("return c user=cy to=a resubmit=straight_back");
+        family.caller("complete a user=tom $answer=true; complete c user=cy");
+        assert_eq!(family.state(), wanted);
+    }
+}

@@ -247,3 +247,14 @@ fn a_payment_in_a_sub_process_waits_for_the_guard_beside_that() {
     family.caller("complete d user=dora; complete-job pay");
     assert_eq!(family.state(), "completed ok");
 }
+
+#[test]
+fn a_payment_waits_for_a_guard_beside_the_flow_that_has_lost_its_decision() {
+    let tasks = late("pay", "+guarded=amount -> z");
+    let process =
+        format!("start s -> a\n{tasks}\nuser z who=zed -> side\nend side outcome=side\n{PAY}");
+    let mut family = Family::start(&process, "start s -> e\nend e");
+    family.caller("wait 3600000; complete d user=dora; retract d user=dora; complete a user=ann");
+    assert!(family.caller("complete-job pay").starts_with('!'));
+    assert!(!family.caller("complete d user=dora; complete-job pay").starts_with('!'));
+}

@@ -96,7 +96,8 @@ fn one_refusal_counts_for_all_calls() {
     let beside =
         format!("start s -> f\nand f -> c, d\n{c}\n{d}\nflow c -> j\nflow d -> j\nand j -> x");
     let repeated = format!("start s -> c\n{}\nflow c -> x", call("c", &runs(false)));
-    for caller in [beside, repeated] {
+    let computed = repeated.replace("source=\"ok\"", "sourceExpression=\"${ok == true}\"");
+    for caller in [beside, repeated, computed] {
         for (first, wanted) in
             [("", "pay"), (" decision=reject; complete-job mail", "rejected refused")]
         {

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind, Repeat};
+use bpmn::{ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::{weight_at, word_at};
@@ -14,6 +14,7 @@ use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::evaluate;
 use crate::element::handler::{self, Phase};
 use crate::instance::{Holder, Instance, Transition, Visit};
 use crate::key::LocalId;
@@ -241,19 +242,41 @@ fn says_at(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Vec<Say> {
         return Vec::from_iter(say_of_task(ctx, visit, name));
     };
     let read = |there: &Ctx<'_>| {
-        Some(last_says(there, Instance::ROOT_BRANCH, &source_of(ctx, visit.element, name, there)?))
+        let (own, mapping) = source_of(ctx, visit.element, name, there)?;
+        let handed_back = |say: Say| {
+            let given = Variables::from([(own.as_str().into(), say.value.clone())]);
+            let value = match mapping.filter(|_| say.rank != Rank::Undecided) {
+                Some(it) => evaluate::mappings_over(ctx, &given, it).ok()?.remove(name)?,
+                None => say.value,
+            };
+            Some(Say { at: visit.gave, value, rank: say.rank })
+        };
+        Some(
+            last_says(there, Instance::ROOT_BRANCH, &own)
+                .into_iter()
+                .filter_map(handed_back)
+                .collect(),
+        )
     };
-    let says = called::inside(ctx, *child, read).flatten().into_iter().flatten();
-    says.map(|it| Say { at: visit.gave, ..it }).collect()
+    called::inside(ctx, *child, read).flatten().unwrap_or_default()
 }
 
-/// The bound variable of a called instance that its call hands back under a name.
-fn source_of(ctx: &Ctx<'_>, call: ElementIndex, name: &str, there: &Ctx<'_>) -> Option<String> {
+/// The bound variable of a called instance that its call hands back under a name, with the mapping that reads it alone.
+fn source_of<'a>(
+    ctx: &Ctx<'a>,
+    call: ElementIndex,
+    name: &str,
+    there: &Ctx<'_>,
+) -> Option<(String, Option<&'a [Mapping]>)> {
     let source = ctx.element(call);
     let ElementKind::CallActivity(rules) = &source.kind else { return None };
-    names(there).into_iter().find(|own| {
-        (own == name && called::takes_all(source, rules))
-            || calls::outputs(ctx, call).any(|it| it.target == [name] && ctx.model.copies(it, own))
+    names(there).into_iter().find_map(|own| {
+        let mapping = calls::outputs(ctx, call).map(std::slice::from_ref).find(|it| {
+            let read = BTreeSet::from_iter(ctx.model.read_by_mappings(it).map(|it| &**it));
+            it[0].target == [name] && read == BTreeSet::from([own.as_str()])
+        });
+        (mapping.is_some() || (own == name && called::takes_all(source, rules)))
+            .then_some((own, mapping))
     })
 }
 
