@@ -64,7 +64,7 @@ pub(super) fn instances(ctx: &Ctx<'_>) -> Vec<(Key, Spot)> {
 }
 
 /// True if a branch waits for an instance that has ended without completing. The news of that is on its way.
-pub(super) fn is_failing(ctx: &Ctx<'_>, branch: LocalId) -> bool {
+pub(crate) fn is_failing(ctx: &Ctx<'_>, branch: LocalId) -> bool {
     let Place::Activity(id) = ctx.state().branch(branch).at else { return false };
     let Some(ActivityState::Call(call)) = ctx.state().activity(id).map(|it| &it.state) else {
         return false;

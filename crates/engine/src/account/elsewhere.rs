@@ -93,7 +93,7 @@ fn about_to_refuse(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
                     && is_refusal(&approval::if_silence_approves(ctx, **id))
             }
         };
-        ctx.model.is_main(it.element)
+        !compensation::is_handler(state, it.branch)
             && !state.is_of_another_run(it.branch, branch)
             && refuses()
             && !refusals::was_set_off(ctx, branch, it.revision)
@@ -105,7 +105,9 @@ fn about_to_refuse(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
 pub(crate) fn has_open_debt(ctx: &Ctx<'_>, scope: LocalId) -> bool {
     let region = ctx.state().region(scope);
     let refusing = about_to_refuse(ctx, region.parent.unwrap_or(Instance::ROOT_BRANCH));
-    let mut around = asked_again(ctx).chain(refusing).flat_map(|it| ctx.model.around(it));
+    let mut around = asked_again(ctx)
+        .chain(refusing.into_iter().filter(|it| ctx.model.is_main(*it)))
+        .flat_map(|it| ctx.model.around(it));
     ctx.state().is_alive(scope) && around.any(|it| Some(it) == region.element)
 }
 
@@ -183,7 +185,10 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
     nodes.extend(undone(ctx, branch, element));
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
-    nodes.extend(about_to_refuse(ctx, branch));
+    let counts = |it: &ElementIndex| {
+        ctx.model.speaks_for_request(*it) || calls::leads_to_payment(ctx, element)
+    };
+    nodes.extend(about_to_refuse(ctx, branch).into_iter().filter(counts));
     if refusals::was_set_off(ctx, branch, 0) && calls::leads_to_payment(ctx, element) {
         nodes.extend(undecided_calls(ctx, branch));
     }

@@ -65,7 +65,7 @@ pub(super) fn of_side_branches(ctx: &Ctx<'_>) -> Vec<Entry> {
         })
     };
     let is_open = |it: &Refusal| {
-        it.way.is_empty()
+        (it.way.is_empty() || !it.may_be_mended)
             && !compensation::is_handler(state, it.entry.spot.branch)
             && !state.branches_around(it.entry.spot.branch).any(has_new_round)
     };
@@ -200,10 +200,20 @@ fn carried(ctx: &Ctx<'_>, line: Spot, entry: Entry) -> Option<Refusal> {
     }
     let may_be_mended = way.contains(&entry.element);
     way.insert(chosen.element);
-    if !tokens(state).iter().any(|(branch, at)| is_on(state, &way, *branch, *at)) {
+    let tokens = tokens(state);
+    if !tokens.iter().any(|(branch, at)| is_on(state, &way, *branch, *at)) {
         way.clear();
     }
-    (!(way.is_empty() && may_be_mended)).then_some(Refusal {
+    // The event that has taken it off its way may lead to its node.
+    let is_asked_again = || {
+        let (definition, node) = (ctx.model.definition(), entry.element);
+        !tokens.is_empty()
+            && tokens.iter().all(|it| {
+                !can_approve(definition, it.1, Some(node))
+                    && can_reach(definition, [it.1], None).contains(&Point::In(node))
+            })
+    };
+    (!(way.is_empty() && (may_be_mended || is_asked_again()))).then_some(Refusal {
         entry,
         is_computed: false,
         way,

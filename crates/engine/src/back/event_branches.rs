@@ -8,7 +8,7 @@ use bpmn::{ElementIndex, ElementKind, Trigger};
 use super::target::Spot;
 use super::{leave, set_aside, undo};
 use crate::account::weight::{self, Weight};
-use crate::account::{calls, choices};
+use crate::account::{Point, called, calls, choices, is_over, still_to_come};
 use crate::ctx::Ctx;
 use crate::instance::{Instance, Place};
 use crate::is_refusal;
@@ -56,8 +56,8 @@ pub(super) fn with(state: &Instance, mut visits: Vec<Spot>) -> Vec<Spot> {
     visits
 }
 
-/// A node on such a branch whose say would be lost by going back to a visit: it has objected, or it speaks for the
-/// request behind a message or a signal, which nobody sends again.
+/// A node on such a branch whose say would be lost by going back to a visit: it has objected, or it is to
+/// decide behind a message or a signal, which nobody sends again.
 pub(super) fn lost_say(ctx: &Ctx<'_>, to: Spot) -> Option<ElementIndex> {
     let state = ctx.state();
     state.branches().values().find(|it| it.beside.is_some())?;
@@ -76,17 +76,45 @@ pub(super) fn lost_say(ctx: &Ctx<'_>, to: Spot) -> Option<ElementIndex> {
     let may_pay =
         || state.parent().is_some() || choices::all(ctx).any(|it| calls::leads_to_payment(ctx, it));
     let is_lost = |spot: &Spot| {
-        let visit = spot.visit(state);
-        let word = visit.done.as_ref().and_then(|it| it.decision.as_deref());
-        let objects = word.is_some_and(|it| {
-            is_refusal(it) || weight::of(ctx, visit.element, it) != Weight::Plain
-        });
-        match ctx.model.is_decisive_beside(visit.element) {
-            true => objects || comes_from_outside(spot.branch),
-            false => objects && may_pay(),
-        }
+        let element = spot.visit(state).element;
+        (objects(ctx, *spot) && (ctx.model.is_decisive_beside(element) || may_pay()))
+            || (comes_from_outside(spot.branch) && leads_to_decider(ctx, *spot))
     };
     with(state, undone).into_iter().skip(own).find(is_lost).map(|it| it.visit(state).element)
+}
+
+/// True if the result of a visit is no plain approval, or somebody has said so in its open task or in its call.
+fn objects(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let is_against =
+        |word: &str| is_refusal(word) || weight::of(ctx, visit.element, word) != Weight::Plain;
+    let is_last = spot.index + 1 == state.branch(spot.branch).path.len();
+    let open = match state.branch(spot.branch).at {
+        Place::Activity(id) if is_last => Some(id),
+        _ => None,
+    };
+    let votes = open
+        .filter(|it| state.task(*it).is_some())
+        .map(|it| state.votes_of(it))
+        .unwrap_or_default();
+    let result = visit.done.as_ref().and_then(|it| it.decision.as_deref());
+    result.into_iter().chain(votes.iter().filter_map(|it| it.decision.as_deref())).any(is_against)
+        || (open.is_some() && called::is_failing(ctx, spot.branch))
+}
+
+/// True at a node beside the flow that speaks for the request or calls a guard, and for a token on its way to one.
+fn leads_to_decider(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let (state, element) = (ctx.state(), spot.visit(ctx.state()).element);
+    let decides = |at: ElementIndex| {
+        let calls_guard =
+            || state.variables().keys().any(|it| choices::concerns(ctx, at, it, false));
+        ctx.model.is_decisive_beside(at)
+            || (matches!(ctx.element(at).kind, ElementKind::CallActivity(_))
+                && !ctx.model.is_main(at)
+                && calls_guard())
+    };
+    let ahead = || still_to_come(ctx.model.definition(), &[Point::In(element)]).into_iter();
+    decides(element) || (!is_over(state, spot) && ahead().any(decides))
 }
 
 /// Ends branches whose activities were undone.

@@ -70,7 +70,9 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         && passed.any(|(_, it)| calls::sends(ctx, it.element))
         && !is_turned_by_answer(ctx, branch, &plan)
         && !choices::has_outdated_lines(ctx, branch, &plan.between[0]);
-    if let Some(why) = (!keeps_work).then(|| obstacle(ctx, branch, &plan, target)).flatten() {
+    let (later, new_answer) = later_values(ctx, branch, &plan);
+    let obstacle = || obstacle(ctx, branch, &plan, target).or(new_answer);
+    if let Some(why) = (!keeps_work).then(obstacle).flatten() {
         warn(ctx, target, &why);
         let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
         let results = match ctx.state().account().went_back_by_itself() {
@@ -80,9 +82,6 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         results.give(ctx, &[]);
         return false;
     }
-    let opened = ctx.state().account().opening(element).map_or(u64::MAX, |it| it.at);
-    let kept = plan.between[1..].iter().flat_map(|it| in_order(ctx.state(), branch, it));
-    let later = reused::of_kept_way(ctx, branch, &Vec::from_iter(kept.map(|it| it.1)), opened);
     ctx.emit(WentStraightBack { branch });
     ctx.set_variables(branch, &later);
     // A task that nobody has returned from opens as if the flow had come to it.
@@ -96,6 +95,22 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     }
     ctx.push(Move::Enter { branch, element: target });
     true
+}
+
+/// What the way has made of the variables to which its first task has given the same answers again. If an answer is
+/// another, the way has to see that, and this is the reason.
+fn later_values(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    plan: &StraightBack,
+) -> (Variables, Option<String>) {
+    let (state, first) = (ctx.state(), &plan.between[0]);
+    let opened = state.account().opening(first.element).map_or(u64::MAX, |it| it.at);
+    let kept = plan.between[1..].iter().flat_map(|it| in_order(state, branch, it));
+    let mut values = reused::of_kept_way(ctx, branch, &Vec::from_iter(kept.map(|it| it.1)), opened);
+    let mut new = rests::changed(state, branch, first.gave.max(first.left), 0);
+    new.retain(|it| values.remove(&it.name).is_some());
+    (values, new.first().map(|it| changed(ctx, first.element, &it.name)))
 }
 
 /// True if lines on the way choose differently because of what the people who were asked again have answered: their

@@ -108,4 +108,8 @@ fn a_jump_keeps_what_the_way_has_made_of_a_result() {
         family.caller("complete a user=tom $answer=true; complete c user=cy");
         assert_eq!(family.state(), wanted);
     }
+    let mut family = Family::start(&process, NOBODY);
+    family.caller("complete a user=tom $answer=true; complete b user=cfo $answer=false");
+    family.caller("return c user=cy to=a resubmit=straight_back; complete a user=tom $answer=1");
+    assert_eq!(family.state(), "b", "another answer is for the way to see");
 }

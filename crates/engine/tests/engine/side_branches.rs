@@ -258,3 +258,42 @@ fn a_payment_waits_for_a_guard_beside_the_flow_that_has_lost_its_decision() {
     assert!(family.caller("complete-job pay").starts_with('!'));
     assert!(!family.caller("complete d user=dora; complete-job pay").starts_with('!'));
 }
+
+/// Tom has approved, and a message has started an audit at `au` while the clerk has the request.
+fn audited(audit: &str, called: &str) -> Family {
+    let process = format!(
+        "start s -> a\nuser a who=tom +guarded=amount -> k\nuser k who=clerk -> pay\n\
+         boundary m on=k message=flag key==~amount keep -> au\n{audit}\nend side outcome=side\n{PAY}"
+    );
+    let mut family = Family::start(&process.replace("-> au\nCALL", "-> c\nCALL"), called);
+    family.members[0].may_stop = true;
+    family.caller("complete a user=tom; message m name=flag");
+    family
+}
+
+const BOTH: &str = "user au who=aud,eve +mode=all +waitAll=true -> side";
+const AUDITOR: &str = "start s -> r\nuser r who=aud +guarded=amount -> e\nend e";
+
+#[test]
+fn a_change_drops_no_audit_that_guards_or_has_objected() {
+    for (audit, acts) in [
+        ("CALL\nflow c -> side", "wait 1"),
+        ("user au who=tri -> g\nuser g who=aud +guarded=amount -> side", "wait 1"),
+        (BOTH, "complete au user=aud decision=reject"),
+    ] {
+        let printed =
+            audited(audit, AUDITOR).caller(&format!("{acts}; complete k user=clerk $amount=900"));
+        assert!(printed.starts_with("! FIELD_NOT_ALLOWED"), "{audit}: {printed}");
+    }
+}
+
+#[test]
+fn nothing_is_paid_while_a_reject_beside_the_flow_is_under_way() {
+    let mail = "user au who=aud -> x\nxor x -> n [= decision = \"reject\"], side default\njob n -> no\n\
+                end no outcome=no rejected";
+    for audit in [BOTH, mail] {
+        let mut family = audited(audit, AUDITOR);
+        family.caller("complete au user=aud decision=reject; complete k user=clerk");
+        assert!(family.caller("complete-job pay").starts_with('!'), "{audit}");
+    }
+}
