@@ -66,8 +66,8 @@ const fn members(words: &'static str, method: &'static str) -> Entry {
 }
 
 const TASKS: &str = "key, definition_key as definition, node, business_key, title, fields, assignee, \
-     candidate_groups as groups, votes.decided as voted, votes.pending, votes.needed, priority, opened_at as opened, \
-     due_at as due";
+     substituted_from as for, candidate_groups as groups, votes.decided as voted, votes.pending, votes.needed, \
+     priority, opened_at as opened, due_at as due";
 const OPEN_JOBS: &str = "key, job_type as type, state, definition_key as definition, node, business_key, title, priority, \
      attempts_left as left, worker, opened_at as opened, until, message";
 const GROUPS: &str = "cause, count, definition_key as definition, definition_version as v, node, code, \
@@ -79,7 +79,7 @@ const INSTANCES: &str = "key, definition_key as definition, definition_version a
     outcome.code as outcome, incident_count as incidents";
 
 const INBOX: &str = "key, node, name, business_key, title, fields, instance_key as instance, assignee, \
-    candidate_groups as groups, opened_at as opened, due_at as due";
+    substituted_from as for, candidate_groups as groups, opened_at as opened, due_at as due";
 
 const DONE: &str = "key, node, name, business_key, title, fields, instance_key as instance, decision, returned, at, \
     substituted_from as for, undone.operation as undone by, outcome_code as outcome";

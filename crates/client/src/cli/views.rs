@@ -118,8 +118,8 @@ pub(super) fn waiting(document: &Value) -> String {
     if let Some(code) = document["outcome"]["code"].as_str() {
         return format!("finished with outcome {code}");
     }
-    let columns = "key, node, name, waits_for.kind, waits_for.assignee, waits_for.candidate_users as users, \
-        waits_for.candidate_groups as groups, waits_for.job_type, waits_for.due_at as due";
+    let columns = "key, node, name, waits_for.kind, waits_for.assignee, waits_for.substituted_from as for, \
+        waits_for.candidate_users as users, waits_for.candidate_groups as groups, waits_for.job_type, waits_for.due_at as due";
     let mut said = table(&document["current_nodes"], columns);
     let shown = rows(document, "current_nodes").len() as u64;
     let more = document["current_count"].as_u64().unwrap_or(0).saturating_sub(shown);
@@ -169,7 +169,7 @@ pub(super) fn variables(variables: &Value) -> String {
 pub(super) fn task(reply: &Value) -> String {
     let fields = "task.key, task.node, task.name, task.instance_key as instance, \
         task.definition_key as definition, task.business_key, task.initiator, task.assignee, \
-        task.candidate_users, task.candidate_groups, task.form_key as form, fields, draft, \
+        task.substituted_from as for, task.candidate_users, task.candidate_groups, task.form_key as form, fields, draft, \
         task.opened_at as opened, task.due_at as due, task.priority, task.auto_skip_failed, \
                   task.instance_version, voting.mode, voting.needed, actions, opinion_for, signature_for";
     format!("{}\nvariables\n{}", list(reply, fields), pretty(&reply["variables"]))
