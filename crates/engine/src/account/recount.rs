@@ -376,13 +376,20 @@ struct Write<'w> {
 fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> bool {
     let vote = write.change.writer.as_ref().map(|it| it.vote);
     let decided = ctx.state().decisions().iter().find(|it| Some(it.revision) == vote);
-    // The way behind a task stays only if the task gives what it gave.
+    // The way behind a task stays only if the task gives what it gave. That may still replace a later result.
     let is_made_again = |at: ElementIndex| {
-        let mut visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+        let visits = Vec::from_iter(ctx.state().visits_that_stand().into_iter().map(|it| it.1));
+        let has_jumped = |it: &&Visit| {
+            it.element == at && it.done.is_some() && it.straight_back.is_some() && it.left == 0
+        };
+        let is_later = |it: &&Visit| {
+            it.element != at
+                && it.gave > write.at
+                && model::results(ctx.element(it.element)).any(|it| it == &**write.name)
+        };
         !ctx.model.builds_on(write.name)
-            && visits.any(|it| {
-                it.element == at && it.done.is_some() && it.straight_back.is_some() && it.left == 0
-            })
+            && visits.iter().any(has_jumped)
+            && !visits.iter().any(is_later)
     };
     let has_made_it = |at: &ElementIndex| {
         let is_its_way = match ctx.element(*at).kind {

@@ -200,20 +200,10 @@ fn carried(ctx: &Ctx<'_>, line: Spot, entry: Entry) -> Option<Refusal> {
     }
     let may_be_mended = way.contains(&entry.element);
     way.insert(chosen.element);
-    let tokens = tokens(state);
-    if !tokens.iter().any(|(branch, at)| is_on(state, &way, *branch, *at)) {
+    if !tokens(state).iter().any(|(branch, at)| is_on(state, &way, *branch, *at)) {
         way.clear();
     }
-    // The event that has taken it off its way may lead to its node.
-    let is_asked_again = || {
-        let (definition, node) = (ctx.model.definition(), entry.element);
-        !tokens.is_empty()
-            && tokens.iter().all(|it| {
-                !can_approve(definition, it.1, Some(node))
-                    && can_reach(definition, [it.1], None).contains(&Point::In(node))
-            })
-    };
-    (!(way.is_empty() && (may_be_mended || is_asked_again()))).then_some(Refusal {
+    (!(way.is_empty() && may_be_mended)).then_some(Refusal {
         entry,
         is_computed: false,
         way,

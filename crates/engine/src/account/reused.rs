@@ -48,33 +48,27 @@ pub(crate) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Vari
         .collect()
 }
 
-/// What the way behind a task had made of the variables that the task has set again since a revision. If the flow
-/// jumps over that way, these are its values. Of what people have sent there, only that counts which chooses something.
-pub(crate) fn of_kept_way(
+/// A variable that chooses something, that a step of a way had set, and that a person before the way has changed since
+/// a revision. A jump over that way would put the earlier stage in the place of the later.
+pub(crate) fn overwritten(
     ctx: &Ctx<'_>,
     branch: LocalId,
-    kept: &[&Visit],
+    way: &[&Visit],
     since: u64,
-) -> Variables {
-    let account = ctx.state().account();
-    let was_set_there = |name: &str| {
-        kept.iter().any(|it| {
-            model::results(ctx.element(it.element)).any(|it| it == name) && it.left > 0
-                || (account.was_changed(name, it.gave.saturating_sub(1), it.left)
-                    && !ctx.model.choosing_by(name).is_empty())
-        })
+) -> Option<Arc<str>> {
+    let state = ctx.state();
+    let has_set = |visit: &Visit, name: &str| {
+        (visit.left > 0 && model::results(ctx.element(visit.element)).any(|it| it == name))
+            || (!visit.decided.is_empty()
+                && state.account().was_changed(name, visit.gave.saturating_sub(1), visit.left))
     };
-    let counts = |name: &str| {
-        ctx.state().was_set_by_person(name)
-            && was_set_there(name)
+    rests::changed(state, branch, since, 0).into_iter().map(|it| it.name).find(|name| {
+        state.was_set_by_person(name)
+            && way.iter().any(|it| has_set(it, name))
+            && !ctx.model.choosing_by(name).is_empty()
             && !ctx.model.builds_on(name)
             && !choices::is_guarded(ctx, name)
-    };
-    let changed = rests::changed(ctx.state(), branch, since, 0).into_iter();
-    changed
-        .filter_map(rests::Changed::into_old)
-        .filter(|it| !is_digest(&it.1) && counts(&it.0))
-        .collect()
+    })
 }
 
 /// One that names the people of a guard. Only a second walk from there gives it its value back.

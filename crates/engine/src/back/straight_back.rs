@@ -70,9 +70,7 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         && passed.any(|(_, it)| calls::sends(ctx, it.element))
         && !is_turned_by_answer(ctx, branch, &plan)
         && !choices::has_outdated_lines(ctx, branch, &plan.between[0]);
-    let (later, new_answer) = later_values(ctx, branch, &plan);
-    let obstacle = || obstacle(ctx, branch, &plan, target).or(new_answer);
-    if let Some(why) = (!keeps_work).then(obstacle).flatten() {
+    if let Some(why) = (!keeps_work).then(|| obstacle(ctx, branch, &plan, target)).flatten() {
         warn(ctx, target, &why);
         let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
         let results = match ctx.state().account().went_back_by_itself() {
@@ -83,7 +81,6 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         return false;
     }
     ctx.emit(WentStraightBack { branch });
-    ctx.set_variables(branch, &later);
     // A task that nobody has returned from opens as if the flow had come to it.
     if matches!(ctx.element(target).kind, ElementKind::UserTask(_))
         && (plan.vote.is_some() || last.done.is_some())
@@ -97,20 +94,12 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     true
 }
 
-/// What the way has made of the variables to which its first task has given the same answers again. If an answer is
-/// another, the way has to see that, and this is the reason.
-fn later_values(
-    ctx: &Ctx<'_>,
-    branch: LocalId,
-    plan: &StraightBack,
-) -> (Variables, Option<String>) {
-    let (state, first) = (ctx.state(), &plan.between[0]);
-    let opened = state.account().opening(first.element).map_or(u64::MAX, |it| it.at);
-    let kept = plan.between[1..].iter().flat_map(|it| in_order(state, branch, it));
-    let mut values = reused::of_kept_way(ctx, branch, &Vec::from_iter(kept.map(|it| it.1)), opened);
-    let mut new = rests::changed(state, branch, first.gave.max(first.left), 0);
-    new.retain(|it| values.remove(&it.name).is_some());
-    (values, new.first().map(|it| changed(ctx, first.element, &it.name)))
+/// The reason if the task has set a variable that the way behind it had set anew.
+fn overwrites_way(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> Option<String> {
+    let (state, (first, rest)) = (ctx.state(), plan.between.split_first()?);
+    let opened = state.account().opening(first.element)?.at;
+    let way = Vec::from_iter(rest.iter().flat_map(|it| in_order(state, branch, it)).map(|it| it.1));
+    reused::overwritten(ctx, branch, &way, opened).map(|it| format!("a later step had set {it}"))
 }
 
 /// True if lines on the way choose differently because of what the people who were asked again have answered: their
@@ -219,6 +208,7 @@ fn obstacle(
     }
     let why = changed_at_target(ctx, branch, plan, target)
         .or_else(|| other_deciders(ctx, branch, plan))
+        .or_else(|| overwrites_way(ctx, branch, plan))
         .or_else(|| unread_refusal(ctx, branch, plan));
     if why.is_some() {
         return why;

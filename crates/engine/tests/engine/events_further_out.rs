@@ -115,16 +115,3 @@ fn a_refusal_stands_on_its_way_through_any_thrown_event() {
         }
     }
 }
-
-#[test]
-fn an_event_may_take_a_refusal_back_to_its_node() {
-    let process = "start s -> p\nsub p -> pay {\nstart ps -> a\nuser a who=cfo -> x\n\
-        xor x -> mail [= decision = \"reject\"], pe default\njob mail -> out\n\
-        end out escalation=NO outcome=out\nend pe outcome=in\n}\nboundary b on=p escalation=NO -> no\n\
-        boundary t on=p duration=PT1H -> d\nuser d assignee=ines -> p\n\
-        job pay -> e\nend e outcome=ok\nend no outcome=no rejected";
-    let mut family = Family::start(process, "start s -> e\nend e");
-    family.caller("complete a user=cfo decision=reject; wait 3600000; complete d user=ines");
-    family.caller("complete a user=cfo");
-    assert_eq!(family.state(), "pay");
-}

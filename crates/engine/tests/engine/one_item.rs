@@ -69,3 +69,24 @@ fn a_payment_uses_an_approval_up() {
         assert_eq!(family.state(), wanted);
     }
 }
+
+#[test]
+fn whoever_has_returned_the_request_is_asked_again() {
+    let process = "start s -> a\nuser a who=tom -> m\nuser m who=clerk -> b\n\
+                   user b who=tom +dedupe=all field=receipt:required -> pay\njob pay -> e\nend e";
+    let mut family = Family::start(process, "start s -> e\nend e");
+    family.caller("complete a user=tom; complete m user=clerk; return b user=tom to=m");
+    family.caller("complete m user=clerk $receipt=1");
+    assert_eq!(holders(&family), ["tom"]);
+}
+
+#[test]
+fn a_deadline_begins_anew_for_somebody_who_is_asked_about_a_new_value() {
+    let process = "start s -> a\nuser a who=tom,ann +mode=all +guarded=amount deadline=PT1H/pass -> pay\n\
+                   job pay -> e\nend e";
+    let mut family = Family::start(process, "start s -> e\nend e");
+    family.caller("complete a user=tom; wait 3599000; complete a user=ann $amount=9000; wait 2000");
+    assert_eq!(holders(&family), ["tom"]);
+    family.caller("wait 3600000");
+    assert_eq!(family.state(), "pay");
+}

@@ -86,7 +86,7 @@ fn a_return_to_the_second_stage_leaves_the_first_its_people() {
 }
 
 #[test]
-fn a_jump_keeps_what_the_way_has_made_of_a_result() {
+fn no_jump_puts_an_earlier_answer_in_the_place_of_a_later() {
     let answers = |id: &str, user: &str, guard: &str| {
         format!(
             "<userTask id=\"{id}\" camunda:assignee=\"{user}\"><extensionElements><zeebe:ioMapping>\
@@ -99,17 +99,14 @@ fn a_jump_keeps_what_the_way_has_made_of_a_result() {
         "start s -> a\n{a}\nflow a -> b\n{b}\nflow b -> c\nuser c who=cy -> x\n\
          xor x -> pay [= ok], no default\n{PAY} outcome=paid\nend no outcome=no rejected"
     );
-    for (answer, wanted) in [(true, "pay"), (false, "rejected no")] {
+    for (answer, wanted) in [(true, "c"), (false, "b")] {
         let mut family = Family::start(&process, NOBODY);
         family.caller(&format!(
             "complete a user=tom $answer=true; complete b user=cfo $answer={answer}"
         ));
-        family.caller("return c user=cy to=a resubmit=straight_back");
-        family.caller("complete a user=tom $answer=true; complete c user=cy");
+        family.caller(
+            "return c user=cy to=a resubmit=straight_back; complete a user=tom $answer=true",
+        );
         assert_eq!(family.state(), wanted);
     }
-    let mut family = Family::start(&process, NOBODY);
-    family.caller("complete a user=tom $answer=true; complete b user=cfo $answer=false");
-    family.caller("return c user=cy to=a resubmit=straight_back; complete a user=tom $answer=1");
-    assert_eq!(family.state(), "b", "another answer is for the way to see");
 }

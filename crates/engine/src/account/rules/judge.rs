@@ -8,7 +8,7 @@ use expr::Value;
 use super::force::{Binding, Force};
 use super::reach::{self, Stake};
 use super::refusal_path;
-use super::votes::{Cast, Evidence};
+use super::votes::{Cast, Evidence, Moment};
 use crate::account::{Point, can_approve, still_to_come, way};
 use crate::back::rules_of;
 use crate::command::Variables;
@@ -210,6 +210,9 @@ impl Case<'_> {
                 && people(it).any(|one| people(approval).any(|other| is_same_name(&one, &other)))
                 && moment(it) > moment(approval)
         };
+        let has_refused = |(by, at): &(String, Moment)| {
+            is_same_name(by, &approval.counted.by) && *at > moment(approval)
+        };
         let file = self.of.file.as_ref().filter(|_| self.of.origin.is_none());
         let is_spent = file.is_some_and(|it| approval.spent_in.contains(&it.key));
         let has = |values: &Variables| {
@@ -229,6 +232,7 @@ impl Case<'_> {
             && !is_spent
             && (is_behind_call || has(values) || self.paid.as_ref().is_some_and(has))
             && !self.evidence.casts.iter().any(takes_it_back)
+            && !self.evidence.refusals.iter().any(has_refused)
     }
 
     fn for_the_initiator(&self) -> Vec<String> {

@@ -17,8 +17,10 @@ use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate::INITIATOR;
 use crate::directory::Directory;
-use crate::event::{Automatic, Capacity, CountedVote, Done, RuleWaived, VoteNoted, VotePart};
-use crate::instance::{Carried, ItemState, Measure, Task, Transition, kept};
+use crate::event::{
+    Automatic, BackKind, Capacity, CountedVote, Done, RuleWaived, UndoneBy, VoteNoted, VotePart,
+};
+use crate::instance::{Carried, Instance, ItemState, Measure, Task, Transition, kept};
 use crate::key::{Key, LocalId, Millis};
 use crate::{RETURN, approval, is_same_name, people};
 
@@ -41,11 +43,16 @@ pub(super) struct Cast {
     pub(super) spent_in: Vec<Arc<str>>,
 }
 
+/// The time and the revision of a decision.
+pub(super) type Moment = (Millis, u64);
+
 /// The decisions and waivers of a family that still hold.
 #[derive(Default)]
 pub(super) struct Evidence {
     pub(super) casts: Vec<Cast>,
     pub(super) waivers: Vec<Arc<RuleWaived>>,
+    /// Who has refused when, outside of runs and without a retract, even if others have decided the node since.
+    pub(super) refusals: Vec<(String, Moment)>,
     /// True if `onSelf` has counted a place of the initiator as approved.
     pub(super) has_own_skip: bool,
 }
@@ -98,6 +105,16 @@ impl Evidence {
             self.casts
                 .extend(casts.map(|it| Cast { is_of_another_run: is_apart(open.branch), ..it }));
         }
+        let refusals = state.decisions().iter().filter(|it| {
+            it.decision.as_deref().is_some_and(crate::is_refusal)
+                && it
+                    .undone
+                    .as_ref()
+                    .is_none_or(|it| it.operation != UndoneBy::Back(BackKind::Retract))
+                && ctx.model.around(it.element).all(|it| ctx.element(it).extras().repeat.is_none())
+                && !is_apart(Instance::ROOT_BRANCH)
+        });
+        self.refusals.extend(refusals.map(|it| (it.operator.clone(), (it.at, it.revision))));
         let is_unchanged = |(name, then): (&Arc<str>, &Value)| {
             of_process(state, name).map_or(Value::Null, kept) == *then
         };

@@ -186,3 +186,15 @@ fn a_deadline_passes_no_payment_that_a_rule_stops() {
     let stops = run(&mut started(file), "complete a user=ann; wait 3600001");
     assert!(stops.starts_with("p: two broken"), "{stops}");
 }
+
+#[test]
+fn others_do_not_bring_back_the_approval_of_somebody_who_has_refused() {
+    let file = format!(
+        "{CFO}\nstart s -> a\nuser a who=fay -> m\nuser m who=bob -> r\nuser r who=fay,ann -> x\n\
+         xor x -> m [= decision = \"reject\"], pay default\n{PAY}"
+    );
+    let again = "complete a user=fay; complete m user=bob; complete r user=fay decision=reject; \
+                 complete m user=bob";
+    cases(&file, &[(&format!("{again}; complete r user=fay"), "pay")]);
+    cases(&file, &[(&format!("{again}; complete r user=ann"), "pay: cfo broken")]);
+}
