@@ -84,9 +84,6 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
         let is_reject = it.decision.as_deref().is_some_and(crate::is_refusal);
         it.revision > found_voice.revision && it.operator == person && is_reject
     });
-    // Whoever has returned the request from here wants to see it again.
-    let was_returned =
-        state.lost_say_at(desk.element).is_some_and(|it| it.1 > found_voice.revision);
     // If an approval counted because of an earlier one, it is as old as that one.
     let mut first = found_voice;
     if first.repeats.is_some() {
@@ -120,11 +117,16 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
                 && it.is_by_initiator
                 && rests::saw(desk.ctx, desk.element, it))
     });
-    // A payment has used the approval up.
-    let has_paid = state.visits_that_stand().into_iter().any(|(_, it)| {
-        it.gave > vote && it.left > 0 && calls::leads_to_payment(desk.ctx, it.element)
-    });
-    (is_unchanged && !has_rejected && !was_returned && !has_paid).then_some(*found)
+    (is_unchanged && !has_rejected && !is_used_up(desk, vote)).then_some(*found)
+}
+
+/// True if a payment has followed an approval, or a return from this task.
+fn is_used_up(desk: &Desk<'_, '_>, vote: u64) -> bool {
+    let state = desk.ctx.state();
+    state.lost_say_at(desk.element).is_some_and(|it| it.1 > vote)
+        || state.visits_that_stand().into_iter().any(|(_, it)| {
+            it.gave > vote && it.left > 0 && calls::leads_to_payment(desk.ctx, it.element)
+        })
 }
 
 /// True if an earlier task may not have shown what this one guards: it hid some of that, its mappings have decided
