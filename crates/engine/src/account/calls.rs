@@ -475,11 +475,12 @@ pub(super) fn approved_outside(
     names
 }
 
-/// The variables that a branch sees, and the fields of the start that were left empty.
+/// The variables that a branch sees, the fields of the start that were left empty, and whatever a node guards by name.
 fn at_stake(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<Arc<str>> {
     let fields = ctx.model.definition().form.iter().filter(|it| !it.later);
     let seen = ctx.state().variables_seen(branch).into_keys();
-    seen.chain(fields.map(|it| it.name.as_str().into())).collect()
+    let named = ctx.model.guarded().iter().filter(|it| *it != EVERY);
+    seen.chain(fields.map(|it| &it.name).chain(named).map(|it| it.as_str().into())).collect()
 }
 
 /// The variables that approvals guard on the way to a branch, or anywhere. Against a new submit, a node

@@ -175,3 +175,14 @@ fn an_input_does_not_stay_old_if_a_person_writes_over_a_result() {
         assert!(family.state().contains(wanted), "{}", family.state());
     }
 }
+
+#[test]
+fn a_call_pays_to_no_account_that_is_entered_behind_its_guard() {
+    let mut family = Family::start(
+        "start s -> a\nuser a who=cfo +guarded=amount,iban -> c\nCALL\nflow c -> e\nend e",
+        "start s -> k\nuser k who=acc -> pay\njob pay -> e\nend e",
+    );
+    family.caller("complete a user=cfo");
+    let printed = family.child("complete k user=acc $iban=7");
+    assert!(printed.starts_with("! FIELD_NOT_ALLOWED"), "{printed}");
+}

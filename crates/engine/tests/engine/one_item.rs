@@ -90,3 +90,12 @@ fn a_deadline_begins_anew_for_somebody_who_is_asked_about_a_new_value() {
     family.caller("wait 3600000");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn the_retract_of_an_earlier_approver_drops_no_added_one() {
+    let process = "start s -> a\nuser a who=tom -> b\nuser b who=cfo -> pay\njob pay -> e\nend e";
+    let mut family = Family::start(process, "start s -> e\nend e");
+    family.caller("complete a user=tom; add b user=cfo who=law at=before");
+    family.caller("retract a user=tom; complete a user=tom");
+    assert_eq!(holders(&family), ["law"]);
+}
