@@ -2,7 +2,7 @@
 //!
 //! They belong to the node until the lines lead to it again from an earlier task, or through a new fork or
 //! sub-process. So it does not matter what opens the task again, nor who else is in it then. What the engine
-//! does again by itself is no new round, nor is a retract for those who have not decided.
+//! does again by itself is no new round.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use bpmn::{Approval, ElementIndex, Mode};
 use super::vote;
 use crate::account::{self, Point, rests};
 use crate::ctx::Ctx;
-use crate::event::{BackKind, ItemUnit, TaskData, UndoneBy, VotePart};
+use crate::event::{ItemUnit, TaskData, VotePart};
 use crate::instance::{AddedApprover, Task, WorkItem};
 use crate::key::LocalId;
 
@@ -40,8 +40,7 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
         let is_same_round = || {
             (is_within(branch, *then) || is_within(*then, branch))
                 && (*then == branch || !has_other_items())
-                && (!has_passed_earlier_task(ctx, branch, node, it.until)
-                    || was_cut_short(ctx, node, it))
+                && !has_passed_earlier_task(ctx, branch, node, it.until)
         };
         // Programs of earlier releases expect only the named people after a move of an administrator.
         let is_settled = |vote| {
@@ -62,15 +61,6 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let around = ctx.model.around(node);
     let mut whole = around.filter(|it| *it == node || ctx.element(*it).extras().repeat.is_some());
     whole.any(|it| ctx.state().account().asked_again().any(|again| again == it))
-}
-
-/// True if an added approver has not decided, and somebody has retracted since their task opened.
-fn was_cut_short(ctx: &Ctx<'_>, node: ElementIndex, approver: &AddedApprover) -> bool {
-    let opened = ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at);
-    let mut undone = ctx.state().decisions().iter().filter_map(|it| it.undone.as_ref());
-    approver.approved_at.is_none()
-        && undone
-            .any(|it| it.operation == UndoneBy::Back(BackKind::Retract) && it.revision > opened)
 }
 
 /// True if a branch has passed a task or call since a revision that the flow can come to before a node.

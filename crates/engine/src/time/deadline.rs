@@ -3,7 +3,7 @@
 
 use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
-use crate::account::{rests, words};
+use crate::account::words;
 use crate::approval::{lost_refusals, vote};
 use crate::ctx::{Automatism, Ctx};
 use crate::data::evaluate::name;
@@ -89,7 +89,7 @@ fn due(
 /// A deadline has passed. The caller has checked that its timer is open and due.
 pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
     let Some(activity) = ctx.state().activity(timer) else { return };
-    let (element, host, armed_at) = (activity.element, activity.state.host(), activity.revision);
+    let (element, host) = (activity.element, activity.state.host());
     ctx.emit(TimerFired { timer, at: ctx.now });
     let Some(task) = host.filter(|host| ctx.state().task(*host).is_some()) else { return };
     let ElementKind::UserTask(source) = &ctx.element(element).kind else { return };
@@ -103,9 +103,6 @@ pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
     };
     match &deadline.action {
         DeadlineAction::Remind => remind(ctx, task),
-        DeadlineAction::Pass if has_lost_approval(ctx, task, armed_at) => {
-            start_again(ctx, task, index, "people had time for a new value");
-        }
         DeadlineAction::Pass => approve(ctx, task, index, None),
         DeadlineAction::Reject => ended(ctx, REJECT),
         DeadlineAction::Line(word) if approval::is_approval(Some(word)) => {
@@ -131,7 +128,8 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
         let why = "its deadline approves it, and a required field is empty";
         return trouble(ctx, task, IncidentCode::TargetDataMissing, why);
     }
-    let (branch, rules) = (activity.branch, approval::rules_of(ctx.model, activity));
+    let (branch, element) = (activity.branch, activity.element);
+    let rules = approval::rules_of(ctx.model, activity);
     let was_over = due(ctx, branch, &rules.deadlines[index as usize])
         .is_ok_and(|it| it.due < activity.opened_at);
     let speaks_for = if word.is_some() { WorkItem::is_pending } else { WorkItem::is_open };
@@ -147,39 +145,22 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
         return trouble(ctx, task, IncidentCode::NoParticipant, &why);
     }
     if word.is_none() && approval::pass_open_items(ctx, task) {
-        if ctx.state().task(task).is_some() {
-            start_again(ctx, task, index, "the turn of those who come next");
+        if ctx.state().task(task).is_none() {
+            return;
         }
+        // Those who come next have as much time. A date leaves them none.
+        let next = due(ctx, branch, &rules.deadlines[index as usize]);
+        if next.as_ref().is_ok_and(|it| it.due <= ctx.now) {
+            let why =
+                "its deadline approves it, and was over before the turn of those who come next";
+            return trouble(ctx, task, IncidentCode::NoParticipant, why);
+        }
+        arm_one(ctx, task, branch, element, Purpose::Deadline(index), next);
         return;
     }
     let result = approval::if_silence_approves(ctx, task);
     let word = word.filter(|_| !is_refusal(&result)).map_or(result, str::to_owned);
     approval::conclude(ctx, task, Some(word), None, Some(Automatic::Deadline));
-}
-
-/// True if a change after a revision has made an approval in a task void.
-fn has_lost_approval(ctx: &Ctx<'_>, task: LocalId, since: u64) -> bool {
-    let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
-    let votes = state
-        .decisions()
-        .iter()
-        .filter(|it| it.element == open.element && it.revision > open.revision);
-    let approvals = votes.filter(|it| approval::is_approval(it.decision.as_deref()));
-    let mut changed =
-        approvals.flat_map(|it| rests::of_vote(ctx, open.branch, open.element, it.revision));
-    changed.any(|name| state.changed_at(&name) > since)
-}
-
-/// Gives those whose turn it is now as much time. A date leaves them none.
-fn start_again(ctx: &mut Ctx<'_>, task: LocalId, index: u32, occasion: &str) {
-    let open = &ctx.state().activities()[&task];
-    let (branch, element) = (open.branch, open.element);
-    let next = due(ctx, branch, &approval::rules_of(ctx.model, open).deadlines[index as usize]);
-    if next.as_ref().is_ok_and(|it| it.due <= ctx.now) {
-        let why = format!("its deadline approves it, and was over before {occasion}");
-        return trouble(ctx, task, IncidentCode::NoParticipant, &why);
-    }
-    arm_one(ctx, task, branch, element, Purpose::Deadline(index), next);
 }
 
 /// Why silence is no approval of a task.

@@ -79,23 +79,3 @@ fn whoever_has_returned_the_request_is_asked_again() {
     family.caller("complete m user=clerk $receipt=1");
     assert_eq!(holders(&family), ["tom"]);
 }
-
-#[test]
-fn a_deadline_begins_anew_for_somebody_who_is_asked_about_a_new_value() {
-    let process = "start s -> a\nuser a who=tom,ann +mode=all +guarded=amount deadline=PT1H/pass -> pay\n\
-                   job pay -> e\nend e";
-    let mut family = Family::start(process, "start s -> e\nend e");
-    family.caller("complete a user=tom; wait 3599000; complete a user=ann $amount=9000; wait 2000");
-    assert_eq!(holders(&family), ["tom"]);
-    family.caller("wait 3600000");
-    assert_eq!(family.state(), "pay");
-}
-
-#[test]
-fn the_retract_of_an_earlier_approver_drops_no_added_one() {
-    let process = "start s -> a\nuser a who=tom -> b\nuser b who=cfo -> pay\njob pay -> e\nend e";
-    let mut family = Family::start(process, "start s -> e\nend e");
-    family.caller("complete a user=tom; add b user=cfo who=law at=before");
-    family.caller("retract a user=tom; complete a user=tom");
-    assert_eq!(holders(&family), ["law"]);
-}
