@@ -8,7 +8,8 @@ use bpmn::ElementIndex;
 use super::condition::Condition;
 use super::force::{Binding, of_process};
 use super::reach::Stake;
-use crate::account::{called, current, refusals, way};
+use crate::account::calls::handed;
+use crate::account::{called, current, handed_in, refusals, rests, way};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::OutcomeClass;
@@ -30,6 +31,7 @@ pub(super) struct Origin {
 #[derive(Clone, Copy)]
 pub(super) struct Call {
     branch: LocalId,
+    element: ElementIndex,
     /// When its visit last gave something.
     pub(super) at: u64,
     /// True if it lies in a repeated activity.
@@ -59,9 +61,10 @@ pub(super) fn bindings(ctx: &Ctx<'_>, height: usize, known: Option<Key>) -> Vec<
             let (call, outcome) =
                 (Call { is_refused: was_refused(there), ..call }, there.state().outcome());
             let mut all = seen_from(there, bindings(there, height, None), None);
-            all.extend(own(there, height, call));
+            all.extend(own(there, height, call, &given(ctx, call)));
             // The others were checked at its end.
-            let has_completed = outcome.is_some_and(|it| it.class == OutcomeClass::Completed);
+            let has_completed = !call.is_broken_off
+                && outcome.is_some_and(|it| it.class == OutcomeClass::Completed);
             all.retain(|it| !has_completed || call.is_refused || it.rule.kind.is_about_payments());
             let is_running = outcome.is_none() && !call.is_broken_off;
             for it in all.iter_mut().filter_map(|it| it.origin.as_mut()) {
@@ -88,13 +91,27 @@ pub(super) fn seen_from(
     all
 }
 
-fn own(ctx: &Ctx<'_>, height: usize, call: Call) -> Vec<Binding> {
+/// What a call that was broken off would hand in of the variables that have changed since. After an error, nothing
+/// makes it again for them.
+fn given(ctx: &Ctx<'_>, call: Call) -> Variables {
+    if !call.is_broken_off || call.is_of_item {
+        return Variables::new();
+    }
+    let changed = rests::changed(ctx.state(), call.branch, call.at, 0);
+    let names =
+        Vec::from_iter(changed.iter().flat_map(|it| handed(ctx.model, call.element, &it.name)));
+    let mut all = handed_in::given(ctx, (call.branch, call.element), Variables::new());
+    all.retain(|name, _| names.iter().any(|it| **it == **name));
+    all
+}
+
+fn own(ctx: &Ctx<'_>, height: usize, call: Call, given: &Variables) -> Vec<Binding> {
     let state = ctx.state();
+    let value_of = |name: &str| given.get(name).or(of_process(state, name));
     let bind = |placed: &bpmn::PlacedRule| {
         let condition = Condition::in_file(&placed.rule, ctx.model);
-        let value =
-            |name: &Arc<str>| (name.clone(), of_process(state, name).cloned().unwrap_or_default());
-        let is_known = |name: &str| ctx.model.knows(name) || of_process(state, name).is_some();
+        let value = |name: &Arc<str>| (name.clone(), value_of(name).cloned().unwrap_or_default());
+        let is_known = |name: &str| ctx.model.knows(name) || value_of(name).is_some();
         let origin = Origin {
             values: condition.names().map(value).collect(),
             is_known: condition.lacks(&is_known).is_empty(),
@@ -114,7 +131,7 @@ fn calls(ctx: &Ctx<'_>) -> Vec<(Key, Call)> {
     let call = |branch, element: ElementIndex, at, is_broken_off| {
         let is_of_item =
             ctx.model.around(element).any(|it| ctx.element(it).extras().repeat.is_some());
-        Call { branch, at, is_of_item, is_broken_off, is_refused: false }
+        Call { branch, element, at, is_of_item, is_broken_off, is_refused: false }
     };
     let mut found =
         Vec::from_iter(called::instances(ctx).into_iter().filter_map(|(child, spot)| {

@@ -168,3 +168,27 @@ fn the_approver_of_a_rule_may_lower_what_a_call_pays() {
     family.child("complete b user=fay $amount=80; complete-job pay");
     assert_eq!(family.state(), "completed e");
 }
+
+#[test]
+fn the_rule_of_a_call_reads_a_value_that_changes_behind_its_error() {
+    for end in ["error=X", "escalation=X"] {
+        let caller = format!(
+            "start s -> c\nCALL\nflow c -> z\nboundary t on=c {end} -> z\nuser z users=zed,fay -> pay\n\
+             job pay pays=true -> e\nend e"
+        );
+        let called = format!(
+            "{}\nstart s -> b\nuser b assignee=bob -> e\nend e {end}",
+            RULE.replace("50", "500")
+        );
+        for (act, wanted) in [
+            ("user=zed $amount=200", "pay"),
+            ("user=zed $amount=900", "pay: cfo broken"),
+            ("user=fay $amount=900", "pay"),
+        ] {
+            let mut family = Family::start(&caller, &called);
+            family.child("complete b user=bob");
+            family.caller(&format!("complete z {act}"));
+            assert_eq!(place(&family.members[0]), wanted, "{end}: {act}");
+        }
+    }
+}
