@@ -49,8 +49,8 @@ pub(crate) fn after(element: &Element, word: &str) -> Option<(Arc<str>, Value)> 
     Some((name, if is_own { Value::from(word) } else { bound }))
 }
 
-/// A completion of a task with a bound variable, with that variable turned into its decision. None for
-/// other tasks. Refuses a value that is no decision, and an approval with the value of a refusal.
+/// A completion of a task with a bound variable, or of its temporary step, with that variable turned into its
+/// decision. None for other tasks. Refuses a value that is no decision, and an approval with the value of a refusal.
 pub(crate) fn as_decision(
     ctx: &Ctx<'_>,
     task: LocalId,
@@ -58,7 +58,7 @@ pub(crate) fn as_decision(
 ) -> Result<Option<CompleteTask>, Rejection> {
     let element = ctx.state().activities()[&task].element;
     let is_step = super::step_of(ctx.state(), task).is_some();
-    let Some(verdict) = of(ctx.element(element)).filter(|_| !is_step) else { return Ok(None) };
+    let Some(verdict) = of(ctx.element(element)) else { return Ok(None) };
     let [approve, reject] = [&verdict.approve, &verdict.reject].map(|it| value(it).to_text());
     let name = verdict.variable.as_str();
     let refuse = |why: String| {
@@ -78,9 +78,9 @@ pub(crate) fn as_decision(
         _ => Err(refuse(format!("`{word}` is no decision"))),
     };
     let mut command = command.clone();
-    let is_asked = command.variables.contains_key(name)
-        || form::fields_of(ctx.model, element).access(name) == FieldAccess::Required
+    let has_field = form::fields_of(ctx.model, element).access(name) == FieldAccess::Required
         || ctx.model.node_form(element).iter().any(|it| it.field.name == name);
+    let is_asked = command.variables.contains_key(name) || (has_field && !is_step);
     let sent = command.variables.remove(name).filter(|it| *it != Value::Null);
     let sent = sent.map(|it| it.to_text()).filter(|it| !it.is_empty());
     let said = command.decision.take().map(plain).transpose()?;

@@ -259,3 +259,17 @@ fn a_guard_that_is_asked_again_sets_its_verdict_anew() {
     family.caller("complete a user=ann; complete b user=bob $amount=900; complete a user=ann");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_temporary_step_takes_the_variable_for_its_decision() {
+    let process = format!(
+        "start s -> m\nuser m who=tom -> a\n{}\nflow a -> x\n{LINES}",
+        bound("a", "ann", "")
+    );
+    for (sent, wanted) in [(true, "a"), (false, "rejected refused")] {
+        let acts = format!(
+            "insert before=a who=law user=tom; complete m user=tom; complete a user=law $ok={sent}"
+        );
+        assert_eq!(ends(&process, &acts), wanted);
+    }
+}
