@@ -10,11 +10,17 @@ use super::words::is_approval;
 use super::{Entry, Point, calls, can_reach, choices, derived, elsewhere, rests, waivers, way};
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
-use crate::event::DebtKind;
+use crate::event::{DebtKind, Event, VariableEvent};
 use crate::instance::{DECISION, Holder, Instance, Visit};
 use crate::key::LocalId;
 use crate::model::{self, Model};
 use crate::rejection::Rejection;
+
+const GOES_OUT: &str =
+    "it is a copy of guarded data, and would go out here; change that data instead";
+const STAYS_WITH_TASK: &str =
+    "it is a copy that stays with this task, so the process would keep the old value";
+const STAYS_INSIDE: &str = "it is a copy that stays in this sub-process, so the process would keep the old value; map it out";
 
 /// Who holds a variable for the visit that a branch had at a revision. A copy that an activity has under the same
 /// name is only for the visits in there, not for those before it, nor for those in a sub-process that has ended.
@@ -242,31 +248,30 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
     if !ctx.is_by_person {
         return Ok(());
     }
-    for change in ctx.state().account().changes_since(before.revision()) {
-        let Holder::Branch(branch) = change.holder else { continue };
-        let Some(visit) = before.branches().get(&branch).and_then(|it| it.path.last()) else {
+    for event in ctx.events() {
+        let Event::Variable(VariableEvent::LocalsSet(set)) = event else { continue };
+        let (branch, Some(old)) = (set.branch, before.branches().get(&set.branch)) else {
             continue;
         };
+        let Some(visit) = old.path.last() else { continue };
         let (element, source) = (visit.element, ctx.element(visit.element));
         let is_copy = |name: &str| model::locals(source).any(|it| it == name);
-        let copies = change.before.iter().filter(|it| it.1.is_some() && is_copy(&it.0));
+        let copies = set.variables.iter().filter(|(name, new)| {
+            is_copy(name) && old.locals.get(*name).is_some_and(|it| it != *new)
+        });
+        let is_task = matches!(source.kind, ElementKind::UserTask(_));
+        let goes_out = if is_task { way::pays(source) } else { elsewhere::may_wait(ctx, element) };
         let why = |name: &str| {
-            match source.kind {
-            ElementKind::UserTask(_) => (rests::guards(ctx, element, name)
-                && !comes_back(ctx, element, name))
-            .then_some(
-                "it is a copy that stays with this task, so the process would keep the old value",
-            ),
-            _ if is_guarded_outside(ctx, branch, element, name) => Some(
-                "it is a copy of guarded data, and would go out here; change that data instead",
-            ),
-            _ => stays_inside(ctx, branch, element, name).then_some(
-                "it is a copy that stays in this sub-process, so the process would keep the old value; map it out",
-            ),
-        }
+            if goes_out && is_guarded_outside(ctx, branch, element, name) {
+                Some(GOES_OUT)
+            } else if is_task {
+                let stays = rests::guards(ctx, element, name) && !comes_back(ctx, element, name);
+                stays.then_some(STAYS_WITH_TASK)
+            } else {
+                stays_inside(ctx, branch, element, name).then_some(STAYS_INSIDE)
+            }
         };
-        let fields: Vec<_> =
-            copies.filter_map(|it| Some((it.0.to_string(), why(&it.0)?))).collect();
+        let fields: Vec<_> = copies.filter_map(|it| Some((it.0.to_string(), why(it.0)?))).collect();
         if !fields.is_empty() {
             return Err(Rejection::FieldNotAllowed { node: source.id.clone(), fields });
         }
@@ -298,7 +303,7 @@ fn stays_inside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &st
         && (is_source(name) || is_unused())
 }
 
-/// True for a local variable of a sub-process that can go out there unapproved: it is made of what was approved
+/// True for a local variable of an element that could go out there unapproved: it is made of what was approved
 /// outside, or of what is guarded or goes into a guarded total, while nobody inside guards the copy.
 fn is_guarded_outside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
     let approved = calls::approved_outside(ctx, branch, element);
@@ -315,8 +320,7 @@ fn is_guarded_outside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, nam
         approved.contains(it)
             || (is_unguarded && (choices::is_guarded(ctx, it) || feeds_one_outside(it)))
     };
-    elsewhere::may_wait(ctx, element)
-        && ctx.state().variables_seen(branch).keys().any(|it| is_source(it) && is_guarded(it))
+    ctx.state().variables_seen(branch).keys().any(|it| is_source(it) && is_guarded(it))
 }
 
 /// An approval in a sub-process that has ended, if a local variable which the file does not draw has hidden the

@@ -79,3 +79,22 @@ fn whoever_has_returned_the_request_is_asked_again() {
     family.caller("complete m user=clerk $receipt=1");
     assert_eq!(holders(&family), ["tom"]);
 }
+
+#[test]
+fn whoever_pays_changes_no_copy_of_what_was_approved() {
+    let runs = "<multiInstanceLoopCharacteristics quorate:collection=\"= lines\" quorate:elementVariable=\"due\"/>";
+    let mapped = "<extensionElements><zeebe:ioMapping><zeebe:input source=\"=lines[1]\" target=\"due\"/>\
+                  </zeebe:ioMapping></extensionElements>";
+    for copy in [runs, mapped] {
+        let process = format!(
+            "start s -> a\nuser a who=cfo +guarded=lines -> p\n<userTask id=\"p\" quorate:assignee=\"bob\" \
+             quorate:pays=\"true\">{copy}</userTask>\nflow p -> e\nend e"
+        );
+        let mut family = Family::of(&process, "start s -> e\nend e");
+        let printed = family
+            .caller("start by=ines $lines=[1]; complete a user=cfo; complete p user=bob $due=900");
+        assert!(printed.starts_with("! FIELD_NOT_ALLOWED"), "{printed}");
+        family.caller("complete p user=bob $due=1");
+        assert_eq!(family.state(), "completed e");
+    }
+}
