@@ -6,6 +6,7 @@ use bpmn::{ElementIndex, ElementKind, Mapping};
 
 use super::{DEPTH_MAX, handed, is_named_from, newest_called};
 use crate::account::{Point, called, has_effect, pays, still_to_come};
+use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
 use crate::model::{self, Model};
 
@@ -62,7 +63,7 @@ fn hands_back(model: &Model, element: ElementIndex, name: &str) -> bool {
 /// that work has gone out.
 pub(crate) fn keeps(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     let keeps = |it: &Model| it.builds_on(name) || records_work(it, name);
-    called_at(ctx, ctx.model, call).is_some_and(|it| is_any_from(ctx, &it, &keeps, DEPTH_MAX))
+    called_at(ctx, ctx.model, call).is_some_and(|it| is_any_from(ctx, &it, &keeps))
 }
 
 /// True if a variable is computed by work that goes out, or behind it, and is read before that work.
@@ -82,20 +83,19 @@ pub(crate) fn leads_to_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     source.extras().pays.unwrap_or_else(|| {
         matches!(source.kind, ElementKind::CallActivity(_))
             && called_at(ctx, ctx.model, element)
-                .is_some_and(|it| is_any_from(ctx, &it, &has_payment, DEPTH_MAX))
+                .is_some_and(|it| is_any_from(ctx, &it, &has_payment))
     })
 }
 
 /// True if a task of this process guards something, or one of a process that it calls or is called by.
 pub(crate) fn has_guards(ctx: &Ctx<'_>) -> bool {
-    let has_own =
-        |ctx: &Ctx<'_>| is_any_from(ctx, ctx.model, &|it| !it.guarded().is_empty(), DEPTH_MAX);
+    let has_own = |ctx: &Ctx<'_>| is_any_from(ctx, ctx.model, &|it| !it.guarded().is_empty());
     has_own(ctx) || is_any_caller(ctx, &has_own)
 }
 
 /// True if a process has rules, or one that it calls.
 pub(crate) fn has_rules(ctx: &Ctx<'_>, model: &Model) -> bool {
-    is_any_from(ctx, model, &|it| !it.definition().rules.is_empty(), DEPTH_MAX)
+    is_any_from(ctx, model, &|it| !it.definition().rules.is_empty())
 }
 
 /// True if the process that an element calls names a variable, or what it gets of that.
@@ -115,15 +115,43 @@ pub(crate) fn is_any_caller(ctx: &Ctx<'_>, is_it: &dyn Fn(&Ctx<'_>) -> bool) -> 
     ctx.state().parent().is_some_and(|it| called::inside(ctx, it.instance, read) == Some(true))
 }
 
-fn is_any_from(ctx: &Ctx<'_>, model: &Model, is_it: &dyn Fn(&Model) -> bool, depth: usize) -> bool {
-    let mut called = elements(model).filter_map(|it| called_at(ctx, model, it));
-    is_it(model) || (depth > 0 && called.any(|it| is_any_from(ctx, &it, is_it, depth - 1)))
+/// True if something holds for a process or one that it calls. Each is read once, however many calls lead to it.
+fn is_any_from(ctx: &Ctx<'_>, model: &Model, is_it: &dyn Fn(&Model) -> bool) -> bool {
+    let mut seen = Vec::new();
+    let mut called_by = |model: &Model| {
+        let known = seen.len();
+        for it in elements(model).filter_map(|it| definition_called_at(ctx, model, it)) {
+            if !seen.contains(&it) {
+                seen.push(it);
+            }
+        }
+        Vec::from_iter(seen[known..].iter().filter_map(|it| ctx.library.model(it)))
+    };
+    if is_it(model) {
+        return true;
+    }
+    let mut level = called_by(model);
+    for _ in 0..DEPTH_MAX {
+        if level.iter().any(|it| is_it(it)) {
+            return true;
+        }
+        level = level.iter().flat_map(|it| called_by(it)).collect();
+    }
+    false
+}
+
+fn called_at(ctx: &Ctx<'_>, model: &Model, element: ElementIndex) -> Option<Arc<Model>> {
+    ctx.library.model(&definition_called_at(ctx, model, element)?)
 }
 
 /// The process that an element has called last, or would call now.
-fn called_at(ctx: &Ctx<'_>, model: &Model, element: ElementIndex) -> Option<Arc<Model>> {
+fn definition_called_at(
+    ctx: &Ctx<'_>,
+    model: &Model,
+    element: ElementIndex,
+) -> Option<DefinitionRef> {
     let last = ctx.state().account().called(element).filter(|_| std::ptr::eq(model, ctx.model));
-    ctx.library.model(&last.cloned().or_else(|| newest_called(ctx, model, element))?)
+    last.cloned().or_else(|| newest_called(ctx, model, element))
 }
 
 fn elements(model: &Model) -> impl Iterator<Item = ElementIndex> {
