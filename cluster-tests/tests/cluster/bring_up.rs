@@ -191,6 +191,11 @@ async fn an_old_copy_of_a_folder_catches_up_while_the_others_work() {
     let old = cluster.copy_data(1);
     cluster.spawn(1);
     cluster.wait_ready();
+    // A leader that the balancer puts in place while the node is down does not know what it had.
+    eventually("node 2 leads its partition", async || {
+        cluster.leader(1).await.filter(|it| *it == 2)
+    })
+    .await;
     work(&client, "late", 50, 200).await;
     // It is killed, so that only the leaders know to the entry what it had.
     cluster.kill(1);
