@@ -32,13 +32,12 @@ pub(crate) use results::{
     computes, has_guards, has_rules, is_any_caller, is_named_by_called, is_named_by_callers, keeps,
     leads_to_payment, records_work,
 };
+use results::{elements, is_any_reached};
 pub(super) use unasked::is_guarded_by_callers;
 pub(super) use withheld::withheld;
 
 /// The id of the debt for values that were approved in a caller.
 pub(crate) const OF_CALLERS: u64 = 0;
-/// Calls of calls are followed this deep.
-const DEPTH_MAX: usize = 8;
 
 /// The names under which a called instance gets a variable, or something made of it.
 pub(super) fn handed(model: &Model, element: ElementIndex, name: &str) -> Vec<String> {
@@ -147,28 +146,27 @@ fn newest_called(ctx: &Ctx<'_>, model: &Model, call: ElementIndex) -> Option<Def
 
 /// True if an expression or a guard of a process names a variable, or one of a process that it calls.
 pub(super) fn is_named_in(ctx: &Ctx<'_>, name: &str) -> bool {
-    is_named_from(ctx, ctx.model, name, DEPTH_MAX)
+    is_named_from(ctx, ctx.model, name)
 }
 
 /// Likewise, for what one call hands in.
 pub(super) fn is_named_below(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     let model = ctx.state().account().called(call).and_then(|it| ctx.library.model(it));
     model.is_none_or(|model| {
-        handed(ctx.model, call, name).iter().any(|it| is_named_from(ctx, &model, it, DEPTH_MAX))
+        handed(ctx.model, call, name).iter().any(|it| is_named_from(ctx, &model, it))
     })
 }
 
-fn is_named_from(ctx: &Ctx<'_>, model: &Model, name: &str, depth: usize) -> bool {
-    let mut all = (0u32..).map(ElementIndex).take(model.definition().elements.len());
-    let is_named_there = |call| {
-        let called = newest_called(ctx, model, call).and_then(|it| ctx.library.model(&it));
-        called.is_some_and(|called| {
-            handed(model, call, name).iter().any(|it| is_named_from(ctx, &called, it, depth - 1))
-        })
-    };
-    model.used_names().contains(name)
-        || is_read_by_rule(model, name)
-        || (depth > 0 && all.any(is_named_there))
+fn is_named_from(ctx: &Ctx<'_>, model: &Model, name: &str) -> bool {
+    is_any_reached(ctx, model, &name.to_owned(), |model, name, further| {
+        for call in elements(model) {
+            if let Some(called) = newest_called(ctx, model, call) {
+                further
+                    .extend(handed(model, call, name).into_iter().map(|it| (called.clone(), it)));
+            }
+        }
+        model.used_names().contains(name.as_str()) || is_read_by_rule(model, name)
+    })
 }
 
 /// True if the work of an element reaches outside of the family. That of a call does if the called
@@ -194,17 +192,19 @@ fn sends_such(ctx: &Ctx<'_>, element: ElementIndex, counts: Such<'_>) -> bool {
         return super::has_effect(source) && counts(ctx.model, element);
     }
     let model = ctx.state().account().called(element).and_then(|it| ctx.library.model(it));
-    model.is_some_and(|it| sends_in(ctx, &it, counts, DEPTH_MAX))
+    model.is_some_and(|it| sends_in(ctx, &it, counts))
 }
 
-fn sends_in(ctx: &Ctx<'_>, model: &Model, counts: Such<'_>, depth: usize) -> bool {
-    let all = (0u32..).map(ElementIndex).zip(&model.definition().elements);
-    all.filter(|(element, _)| counts(model, *element)).any(|(element, it)| {
-        let called = newest_called(ctx, model, element).and_then(|it| ctx.library.model(&it));
-        match called.filter(|_| depth > 0) {
-            Some(called) => sends_in(ctx, &called, counts, depth - 1),
-            None => super::has_effect(it),
-        }
+fn sends_in(ctx: &Ctx<'_>, model: &Model, counts: Such<'_>) -> bool {
+    is_any_reached(ctx, model, &(), |model, (), further| {
+        elements(model).filter(|it| counts(model, *it)).any(|element| {
+            let called = newest_called(ctx, model, element);
+            let Some(called) = called.filter(|it| ctx.library.model(it).is_some()) else {
+                return super::has_effect(model.definition().element(element));
+            };
+            further.push((called, ()));
+            false
+        })
     })
 }
 
@@ -295,9 +295,9 @@ fn changed_since_start(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     if changed.is_empty() {
         return Vec::new();
     }
-    let guarded = guarded_by_callers(ctx, false, DEPTH_MAX);
+    let guarded = guarded_by_callers(ctx, false);
     let is_submitted = |it: &rests::Changed| it.is_submitted(ctx);
-    let seen = changed.iter().any(is_submitted).then(|| guarded_by_callers(ctx, true, DEPTH_MAX));
+    let seen = changed.iter().any(is_submitted).then(|| guarded_by_callers(ctx, true));
     changed.retain(|it| {
         (guarded.contains(&*it.name) && !own_values::agrees(ctx, branch, &it.name))
             || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
@@ -425,24 +425,19 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
 }
 
 /// The variables of a called instance that approvals on the way to its call rest on.
-fn guarded_by_callers(ctx: &Ctx<'_>, is_by_submit: bool, depth: usize) -> BTreeSet<String> {
-    let Some(parent) = ctx.state().parent().filter(|_| depth > 0) else { return BTreeSet::new() };
+fn guarded_by_callers(ctx: &Ctx<'_>, is_by_submit: bool) -> BTreeSet<String> {
+    let Some(parent) = ctx.state().parent() else { return BTreeSet::new() };
     let found = called::inside(ctx, parent.instance, |caller| {
         let call = caller.state().activity(parent.call)?;
-        let names = approved_for_call(caller, call, is_by_submit, depth - 1);
+        let names = approved_for_call(caller, call, is_by_submit);
         Some(names.iter().flat_map(|name| handed(caller.model, call.element, name)).collect())
     });
     found.flatten().unwrap_or_default()
 }
 
 /// The same variables under the names that the caller has for them.
-fn approved_for_call(
-    caller: &Ctx<'_>,
-    call: &Activity,
-    is_by_submit: bool,
-    depth: usize,
-) -> BTreeSet<String> {
-    let mut names = guarded_by_callers(caller, is_by_submit, depth);
+fn approved_for_call(caller: &Ctx<'_>, call: &Activity, is_by_submit: bool) -> BTreeSet<String> {
+    let mut names = guarded_by_callers(caller, is_by_submit);
     let counts = |node| !refusals::is_free_of(caller, call.branch, Point::In(call.element), node);
     names.extend(approved_at(caller, Some(call.branch), is_by_submit, &counts));
     // For a payment, those of other branches count too, unless they are about the item of a run.
@@ -459,7 +454,7 @@ fn approved_for_call(
 
 /// The variables that approvals on the way to a branch guard, also those in callers.
 pub(crate) fn approved_in_family(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<String> {
-    &approved(ctx, Some(branch), false) | &guarded_by_callers(ctx, false, DEPTH_MAX)
+    &approved(ctx, Some(branch), false) | &guarded_by_callers(ctx, false)
 }
 
 /// The same without the approvals inside an element.
@@ -470,7 +465,7 @@ pub(super) fn approved_outside(
 ) -> BTreeSet<String> {
     let is_outside = |node| ctx.model.around(node).all(|it| it != element);
     let mut names = approved_at(ctx, Some(branch), false, &is_outside);
-    names.extend(guarded_by_callers(ctx, false, DEPTH_MAX));
+    names.extend(guarded_by_callers(ctx, false));
     super::copies::add_sources(&mut names, ctx, branch, element);
     names
 }

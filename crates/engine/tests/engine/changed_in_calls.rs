@@ -186,3 +186,18 @@ fn a_call_pays_to_no_account_that_is_entered_behind_its_guard() {
     let printed = family.child("complete k user=acc $iban=7");
     assert!(printed.starts_with("! FIELD_NOT_ALLOWED"), "{printed}");
 }
+
+#[test]
+fn a_guard_holds_however_deep_the_calls_are_nested() {
+    let caller = "start s -> a\nuser a who=cfo +guarded=amount -> c\nCALL\nflow c -> e\nend e";
+    let called = "start s -> n\neval n do==depth+1 result=depth -> x
+        xor x -> c [= depth < 20], b default
+        <callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\"/></extensionElements></callActivity>
+        flow c -> e
+        user b assignee=bob -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(caller, called);
+    family.caller("set $depth=0; complete a user=cfo");
+    assert_eq!(family.members.len(), 21);
+    let printed = family.run(20, "complete b user=bob $amount=900");
+    assert!(printed.contains("a calling process rests on it"), "{printed}");
+}

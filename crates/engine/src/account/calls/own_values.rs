@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
-use super::{DEPTH_MAX, OF_CALLERS, approved, approved_for_call, approved_in_family};
+use super::{OF_CALLERS, approved, approved_for_call, approved_in_family};
 use crate::account::{called, pays, rests};
 use crate::ctx::Ctx;
 use crate::data::node_form;
@@ -42,7 +42,7 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
             return Vec::new();
         }
         let (there, here) =
-            (approved_for_call(caller, call, false, DEPTH_MAX), approved(ctx, Some(branch), false));
+            (approved_for_call(caller, call, false), approved(ctx, Some(branch), false));
         let later = rests::changed(caller.state(), call.branch, call.revision, 0);
         names.retain(|name| {
             there.contains(name)
@@ -65,12 +65,7 @@ pub(super) fn agrees(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
         let own = ctx.state().variable(branch, name);
         own.is_some()
             && own == value_around(caller.state(), call.branch, name)
-            && !is_converted(
-                caller,
-                call.element,
-                name,
-                &approved_for_call(caller, call, false, DEPTH_MAX),
-            )
+            && !is_converted(caller, call.element, name, &approved_for_call(caller, call, false))
     };
     in_caller(ctx, agrees) == Some(true)
 }

@@ -1,10 +1,11 @@
 //! What the files of callers and called processes compute and read. Nothing here reads a value.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Mapping};
 
-use super::{DEPTH_MAX, handed, is_named_from, newest_called};
+use super::{handed, is_named_from, newest_called};
 use crate::account::{Point, called, has_effect, pays, still_to_come};
 use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
@@ -12,33 +13,38 @@ use crate::model::{self, Model};
 
 /// True if a file computes a variable at an element, or in the process that this calls.
 pub(crate) fn computes(ctx: &Ctx<'_>, model: &Model, element: ElementIndex, name: &str) -> bool {
-    computes_within(ctx, (model, element), name, DEPTH_MAX)
+    let mut further = Vec::new();
+    computes_itself(ctx, (model, element), name, &mut further)
+        || is_any_of(ctx, further, |called, name, further| {
+            elements(called).any(|it| computes_itself(ctx, (called, it), name, further))
+        })
 }
 
-fn computes_within(
+/// The same without what a call only hands on, which is put into `further`.
+fn computes_itself(
     ctx: &Ctx<'_>,
     (model, element): (&Model, ElementIndex),
     name: &str,
-    depth: usize,
+    further: &mut Further<String>,
 ) -> bool {
     let source = model.definition().element(element);
     let ElementKind::CallActivity(call) = &source.kind else {
         return model::results(source).any(|it| it == name) && !hands_back(model, element, name);
     };
-    let called = called_at(ctx, model, element).filter(|_| depth > 0);
-    let is_computed_there = |name: &str| {
-        called.as_deref().is_some_and(|called| {
-            elements(called).any(|it| computes_within(ctx, (called, it), name, depth - 1))
-        })
-    };
-    // A mapping that only hands on what people have entered computes nothing.
-    let computes = |mapping: &Mapping| {
+    let copied = |mapping: &Mapping| {
         let mut read = model.read_by_mappings(std::slice::from_ref(mapping));
-        !read.any(|it| model.copies(mapping, it) && !is_computed_there(it))
+        read.find(|it| model.copies(mapping, it)).map(ToString::to_string)
     };
     let outputs = call.outputs.iter().chain(&source.extras().outputs);
-    let mut own = outputs.filter(|it| it.target.first().is_some_and(|it| it == name)).peekable();
-    if own.peek().is_some() { own.any(computes) } else { is_computed_there(name) }
+    let own = outputs.filter(|it| it.target.first().is_some_and(|it| it == name));
+    let Some(mut names) = own.map(copied).collect::<Option<Vec<_>>>() else { return true };
+    if names.is_empty() {
+        names.push(name.to_owned());
+    }
+    if let Some(called) = definition_called_at(ctx, model, element) {
+        further.extend(names.into_iter().map(|it| (called.clone(), it)));
+    }
+    false
 }
 
 /// True if a task or a sub-process only takes a copy of a variable, and maps it back as people have left it.
@@ -101,7 +107,7 @@ pub(crate) fn has_rules(ctx: &Ctx<'_>, model: &Model) -> bool {
 /// True if the process that an element calls names a variable, or what it gets of that.
 pub(crate) fn is_named_by_called(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     called_at(ctx, ctx.model, call).is_some_and(|called| {
-        handed(ctx.model, call, name).iter().any(|it| is_named_from(ctx, &called, it, DEPTH_MAX))
+        handed(ctx.model, call, name).iter().any(|it| is_named_from(ctx, &called, it))
     })
 }
 
@@ -115,27 +121,42 @@ pub(crate) fn is_any_caller(ctx: &Ctx<'_>, is_it: &dyn Fn(&Ctx<'_>) -> bool) -> 
     ctx.state().parent().is_some_and(|it| called::inside(ctx, it.instance, read) == Some(true))
 }
 
-/// True if something holds for a process or one that it calls. Each is read once, however many calls lead to it.
+/// True if something holds for a process or one that it calls.
 fn is_any_from(ctx: &Ctx<'_>, model: &Model, is_it: &dyn Fn(&Model) -> bool) -> bool {
-    let mut seen = Vec::new();
-    let mut called_by = |model: &Model| {
-        let known = seen.len();
-        for it in elements(model).filter_map(|it| definition_called_at(ctx, model, it)) {
-            if !seen.contains(&it) {
-                seen.push(it);
-            }
-        }
-        Vec::from_iter(seen[known..].iter().filter_map(|it| ctx.library.model(it)))
-    };
-    if is_it(model) {
-        return true;
-    }
-    let mut level = called_by(model);
-    for _ in 0..DEPTH_MAX {
-        if level.iter().any(|it| is_it(it)) {
+    is_any_reached(ctx, model, &(), |model, (), further| {
+        let called = elements(model).filter_map(|it| definition_called_at(ctx, model, it));
+        further.extend(called.map(|it| (it, ())));
+        is_it(model)
+    })
+}
+
+/// The called processes that are still to be read, each with what is looked for there.
+type Further<T> = Vec<(DefinitionRef, T)>;
+
+/// True if `read` finds something in a process, or in one of those that it asks for.
+pub(super) fn is_any_reached<T: Clone + Ord>(
+    ctx: &Ctx<'_>,
+    model: &Model,
+    wanted: &T,
+    read: impl Fn(&Model, &T, &mut Further<T>) -> bool,
+) -> bool {
+    let mut further = Vec::new();
+    read(model, wanted, &mut further) || is_any_of(ctx, further, read)
+}
+
+/// Each is read once, however many calls lead to it, and however deep they lie.
+fn is_any_of<T: Clone + Ord>(
+    ctx: &Ctx<'_>,
+    mut further: Further<T>,
+    read: impl Fn(&Model, &T, &mut Further<T>) -> bool,
+) -> bool {
+    let mut seen = BTreeSet::new();
+    while let Some((called, wanted)) = further.pop() {
+        if seen.insert((called.clone(), wanted.clone()))
+            && ctx.library.model(&called).is_some_and(|it| read(&it, &wanted, &mut further))
+        {
             return true;
         }
-        level = level.iter().flat_map(|it| called_by(it)).collect();
     }
     false
 }
@@ -154,6 +175,6 @@ fn definition_called_at(
     last.cloned().or_else(|| newest_called(ctx, model, element))
 }
 
-fn elements(model: &Model) -> impl Iterator<Item = ElementIndex> {
+pub(super) fn elements(model: &Model) -> impl Iterator<Item = ElementIndex> {
     (0u32..).map(ElementIndex).take(model.definition().elements.len())
 }

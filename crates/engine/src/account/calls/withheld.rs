@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementKind, Mapping};
 use expr::Value;
 
-use super::{DEPTH_MAX, handed};
+use super::handed;
 use crate::account::recount::Retry;
 use crate::account::words::{EVERY, is_approval};
 use crate::account::{Entry, called, choices, rests};
@@ -40,7 +40,7 @@ pub(in crate::account) fn withheld(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
                 .any(|it| it == name)
     };
     let waived_at = state.account().waived_at(DebtKind::Value, visit.gave);
-    let mut all = below(ctx, visit, DEPTH_MAX);
+    let mut all = below(ctx, visit);
     all.retain(|(name, there)| {
         value_of(state, spot.branch, name).is_some_and(|own| Some(own) != there.as_ref())
             && (there.is_none() || !is_explained(name))
@@ -52,18 +52,18 @@ pub(in crate::account) fn withheld(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
 }
 
 /// What the instances of a call guard, and those that they have called.
-fn below(ctx: &Ctx<'_>, visit: &Visit, depth: usize) -> Vec<Guarded> {
+fn below(ctx: &Ctx<'_>, visit: &Visit) -> Vec<Guarded> {
     let source = ctx.element(visit.element);
     let ElementKind::CallActivity(call) = &source.kind else { return Vec::new() };
     let is_bare = !call.all_in && given(source).next().is_none();
     let read = |there: &Ctx<'_>| {
         let mut all = guarded(there, is_bare);
-        for (_, inner) in there.state().visits_that_stand().into_iter().filter(|_| depth > 0) {
+        for (_, inner) in there.state().visits_that_stand() {
             let is_of_other_name = |name: &String| {
                 given(there.element(inner.element)).any(|it| it == name)
                     && !handed(there.model, inner.element, name).contains(name)
             };
-            let found = below(there, inner, depth - 1).into_iter();
+            let found = below(there, inner).into_iter();
             all.extend(found.filter(|(name, value)| value.is_none() || !is_of_other_name(name)));
         }
         all
