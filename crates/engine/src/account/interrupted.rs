@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 
 use super::way::is_decision;
-use super::words::{is_approval, is_yes};
+use super::words::{EVERY, is_approval, is_yes};
 use super::{Entry, Point, called, calls, derived, has_effect, pays, refusals, waivers, way};
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -20,7 +20,7 @@ use crate::event::{DebtKind, Done};
 use crate::instance::{Instance, Visit};
 use crate::key::LocalId;
 
-/// What an event from outside has ended.
+/// What an event or a terminate end has ended.
 struct Interrupted<'a> {
     /// The activity, or none for the process.
     element: Option<ElementIndex>,
@@ -39,8 +39,8 @@ pub(super) fn event_behind(ctx: &Ctx<'_>, spot: Spot) -> Option<ElementIndex> {
     ctx.element(path[spot.index].element).boundary.contains(&event).then_some(event)
 }
 
-/// Reads the visit of an activity with a boundary event, or of an event sub-process.
-fn interrupted<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
+/// Reads the visit of an activity with a boundary event or a terminate end, or of an event sub-process.
+fn ended<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let (event, element, region, at) = match event_behind(ctx, spot) {
         Some(event) => (event, Some(visit.element), visit.region, visit.gave),
@@ -50,20 +50,15 @@ fn interrupted<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
             let scope = state.branch(spot.branch).region;
             (first.element, ctx.element(visit.element).parent, Some(scope), first.gave)
         }
-        None => return None,
+        None => {
+            let end = terminate_end(ctx, visit)?;
+            (end.element, Some(visit.element), visit.region, visit.left)
+        }
     };
-    let triggers = match &ctx.element(event).kind {
+    let triggers: &[Trigger] = match &ctx.element(event).kind {
         ElementKind::BoundaryEvent { catch, .. } => &catch.triggers,
         ElementKind::StartEvent(start) => &start.triggers,
-        _ => return None,
-    };
-    // What the flow itself has thrown is drawn for the way that it has taken.
-    let is_thrown =
-        |it: &Trigger| matches!(it, Trigger::Error(_) | Trigger::Escalation(_) | Trigger::Cancel);
-    let throws_beside = |it: &&Visit| {
-        !throws_of(ctx.element(it.element)).is_empty()
-            && it.left == 0
-            && !ctx.model.is_main(it.element)
+        _ => &[],
     };
     let is_scope = matches!(ctx.element(visit.element).kind, ElementKind::SubProcess { .. });
     let since = if is_scope && element == Some(visit.element) {
@@ -71,8 +66,33 @@ fn interrupted<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
     } else {
         at
     };
-    (!triggers.iter().all(is_thrown) || visits_in(ctx, region, at).iter().any(throws_beside))
-        .then_some(Interrupted { element, region, since, at, triggers })
+    Some(Interrupted { element, region, since, at, triggers })
+}
+
+/// The end that has terminated the visit of a sub-process.
+fn terminate_end<'c>(ctx: &'c Ctx<'_>, visit: &Visit) -> Option<&'c Visit> {
+    let is_over = visit.left > 0 && !ctx.state().forks_at(visit);
+    let inside = visits_in(ctx, Some(visit.region.filter(|_| is_over)?), u64::MAX);
+    inside.into_iter().find(|it| {
+        let end = ctx.element(it.element);
+        end.parent == Some(visit.element) && throws_of(end).contains(&Throw::Terminate)
+    })
+}
+
+/// The same, unless the flow itself has thrown the event.
+fn interrupted<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
+    ended(ctx, spot).filter(|it| !is_thrown(ctx, it))
+}
+
+fn is_thrown(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> bool {
+    let is_thrown =
+        |it: &Trigger| matches!(it, Trigger::Error(_) | Trigger::Escalation(_) | Trigger::Cancel);
+    let throws_beside = |it: &&Visit| {
+        !throws_of(ctx.element(it.element)).is_empty()
+            && it.left == 0
+            && !ctx.model.is_main(it.element)
+    };
+    it.triggers.iter().all(is_thrown) && !visits_in(ctx, it.region, it.at).iter().any(throws_beside)
 }
 
 pub(crate) fn throws_of(element: &Element) -> &[Throw] {
@@ -91,9 +111,11 @@ fn visits_in<'c>(ctx: &'c Ctx<'_>, region: Option<LocalId>, until: u64) -> Vec<&
 
 /// The places that tokens come to if no boundary event happens.
 fn without_events(ctx: &Ctx<'_>, from: impl IntoIterator<Item = Point>) -> BTreeSet<Point> {
-    let is_event =
-        |it: Point| matches!(ctx.element(it.element()).kind, ElementKind::BoundaryEvent { .. });
-    way::reach_until(ctx.model.definition(), from, is_event)
+    way::reach_until(ctx.model.definition(), from, |it| is_event(ctx, it))
+}
+
+fn is_event(ctx: &Ctx<'_>, at: Point) -> bool {
+    matches!(ctx.element(at.element()).kind, ElementKind::BoundaryEvent { .. })
 }
 
 /// True if one of these elements does what the approval of a node would lead to.
@@ -153,8 +175,6 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     let all = state.visits_that_stand();
     let is_date = it.triggers.iter().any(|it| matches!(it, Trigger::Timer(Timer::Date(_))));
     let began = if is_date { 0 } else { own.iter().map(|it| it.gave).fold(it.since, u64::min) };
-    let open = own.iter().filter(|it| it.left == 0 && it.done.is_none() && it.region.is_none());
-    let open = open.map(|it| it.element).chain(it.element.filter(|_| it.region.is_none()));
     let guards = |node: ElementIndex| match ctx.element(node).kind {
         ElementKind::CallActivity(_) => calls::has_guards(ctx),
         _ => !rules_of(ctx, node).guarded.is_empty(),
@@ -178,17 +198,93 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             && !pays(source)
             && is_inside(ctx, *node, it.element)
     };
-    let ahead: BTreeSet<ElementIndex> =
-        without_events(ctx, open.map(Point::In)).into_iter().map(Point::element).collect();
-    ahead.into_iter().filter(decides).filter(is_owed).collect()
+    let is_left = |node: &ElementIndex| !is_overruled(ctx, it, *node);
+    ahead(ctx, it).into_iter().filter(decides).filter(is_owed).filter(is_left).collect()
+}
+
+/// The elements that the tokens could have come to. After a thrown event, the lines around the scope don't count.
+fn ahead(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> BTreeSet<ElementIndex> {
+    let end = it.element.filter(|_| it.region.is_some() && is_thrown(ctx, it)).map(Point::Out);
+    let stops = |at: Point| Some(at) == end || is_event(ctx, at);
+    let found = way::reach_until(ctx.model.definition(), tokens_in(ctx, it), stops);
+    found.into_iter().filter(|it| matches!(it, Point::In(_))).map(Point::element).collect()
+}
+
+/// The elements of a sub-process that is over which its tokens did not live to reach, whatever has ended them.
+pub(super) fn never_reached(ctx: &Ctx<'_>, visit: &Visit) -> BTreeSet<ElementIndex> {
+    let (element, region) = (Some(visit.element), visit.region);
+    let is_scope = matches!(ctx.element(visit.element).kind, ElementKind::SubProcess { .. });
+    if !is_scope || region.is_none() {
+        return BTreeSet::new();
+    }
+    let all = Interrupted { element, region, since: u64::MAX, at: u64::MAX, triggers: &[] };
+    let (mut found, inside) = (ahead(ctx, &all), visits_in(ctx, region, u64::MAX));
+    found.retain(|at| is_inside(ctx, *at, element) && inside.iter().all(|it| it.element != *at));
+    found
+}
+
+/// Where the tokens were, but for one that has thrown the event: the file draws that for the way that it has taken.
+fn tokens_in(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> Vec<Point> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let Some(region) = it.region else {
+        return Vec::from_iter(it.element.filter(|_| !is_thrown(ctx, it)).map(Point::In));
+    };
+    let places = |branch: LocalId| {
+        let last = Spot { branch, index: state.branch(branch).path.len().checked_sub(1)? };
+        let visit = last.visit(state);
+        let counts = left_behind::is_last(state, last)
+            && visit.gave <= it.at
+            && !matches!(ctx.element(visit.element).kind, ElementKind::EndEvent(_))
+            && (visit.left > 0 || !has_ended_it(ctx, visit));
+        counts.then(|| match visit.decision.as_ref().filter(|_| !state.forks_at(visit)) {
+            Some(choice) => {
+                choice.flows.iter().map(|it| Point::In(definition.flow(*it).target)).collect()
+            }
+            None => left_behind::places_at(ctx, last),
+        })
+    };
+    state.branches_in(vec![region]).into_iter().filter_map(places).flatten().collect()
+}
+
+fn has_ended_it(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let ends = |it: &Throw| {
+        matches!(
+            it,
+            Throw::Error { .. } | Throw::Escalation { .. } | Throw::Cancel | Throw::Terminate
+        )
+    };
+    throws_of(ctx.element(visit.element)).iter().any(ends)
+}
+
+/// True if the branch that has thrown the event has the last say of a node, or a newer approval that guards no less.
+fn is_overruled(ctx: &Ctx<'_>, it: &Interrupted<'_>, node: ElementIndex) -> bool {
+    let state = ctx.state();
+    let said = visits_in(ctx, it.region, it.at).into_iter();
+    let said = said.filter(|it| it.element == node && it.done.is_some()).map(|it| it.gave);
+    let since = said.chain(state.lost_say_at(node).map(|it| it.1)).max().unwrap_or(0);
+    let stands_in = |visit: &Visit| {
+        let guards = |name: &String| {
+            let own = &rules_of(ctx, visit.element).guarded;
+            own.iter().any(|it| it == name || it == EVERY)
+        };
+        (visit.element == node && visit.gave == since)
+            || (visit.gave > since
+                && has_approved(ctx, visit)
+                && rules_of(ctx, node).guarded.iter().all(guards))
+    };
+    let paths = state.branches_in(Vec::from_iter(it.region)).into_iter();
+    let mut paths = paths.map(|it| &state.branch(it).path);
+    is_thrown(ctx, it)
+        && paths.any(|path| {
+            path.last().is_some_and(|it| has_ended_it(ctx, it)) && path.iter().any(stands_in)
+        })
 }
 
 /// The debts for such nodes, once the flow has come to what their approval is for. A person who approves behind
 /// the event decides in their place.
 pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let state = ctx.state();
-    let found =
-        interrupted(ctx, spot).filter(|it| !waivers::covers(ctx, DebtKind::Decision, it.at));
+    let found = ended(ctx, spot).filter(|it| !waivers::covers(ctx, DebtKind::Decision, it.at));
     let Some(found) = found else { return Vec::new() };
     let since = way.iter().map(|it| it.visit(state)).filter(|it| it.gave > found.at);
     if since.clone().any(|it| has_approved(ctx, it)) {
@@ -203,10 +299,14 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
         at: u64::MAX,
         triggers: &[],
     };
-    let is_owed_in =
-        |call| called::inside(ctx, call, |there| !unanswered(there, &whole, is_paid).is_empty());
+    // An error event that catches a rejection is drawn for it.
+    let is_owed = |there: &Ctx<'_>| {
+        !(is_thrown(ctx, &found) && called::is_rejected(there))
+            && !unanswered(there, &whole, is_paid).is_empty()
+    };
     let call = state.account().broken_off(spot.visit(state));
-    if nodes.is_empty() && call.and_then(|it| is_owed_in(it.child)) == Some(true) {
+    if nodes.is_empty() && call.and_then(|it| called::inside(ctx, it.child, is_owed)) == Some(true)
+    {
         nodes.extend(found.element);
     }
     nodes.retain(|node| stands_for(ctx, *node, since.clone().map(|it| it.element)));

@@ -298,7 +298,7 @@ impl Instance {
 
     /// The branches of region visits and of everything that opened inside them, except regions that
     /// are set aside.
-    fn branches_in(&self, mut todo: Vec<LocalId>) -> Vec<LocalId> {
+    pub(crate) fn branches_in(&self, mut todo: Vec<LocalId>) -> Vec<LocalId> {
         let mut found = Vec::new();
         while let Some(region) = todo.pop() {
             for branch in &self.region(region).branches {

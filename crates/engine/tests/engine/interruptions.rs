@@ -382,3 +382,36 @@ fn a_timer_around_an_ad_hoc_sub_process_does_not_answer_for_a_guard_that_is_aske
     family.caller("complete a user=cfo; set $amount=9000; wait 3700000");
     says(&family.state(), "a lacks the approval");
 }
+
+/// The CFO works beside `b`. An error, an escalation and a terminate end all lead to the payment.
+fn beside_cfo(b: &str) -> String {
+    format!(
+        "start s -> p\nsub p -> pay {{\nstart ps -> f\nand f -> a, b\n{CFO} -> x
+        xor x -> fix [= decision = \"reject\"], j default\nuser fix assignee=ines -> a
+        {b}\nand j -> pe\nend pe\n}}\nboundary eb on=p error=OUT -> pay
+        boundary es on=p escalation=OUT -> pay\n{PAY}"
+    )
+}
+
+#[test]
+fn a_branch_that_ends_its_sub_process_answers_for_no_other() {
+    for end in ["error=OUT", "escalation=OUT", "terminate"] {
+        let out = |guards: &str| {
+            beside_cfo(&format!(
+                "user b who=bob {guards} -> y\nxor y -> up [= out = true], j default\nend up {end}"
+            ))
+        };
+        for (acts, is_owed) in [
+            ("complete a user=cfo; complete b user=bob $out=true $amount=900", true),
+            ("complete a user=cfo decision=reject; complete b user=bob $out=true", true),
+            ("complete a user=cfo; complete b user=bob $out=true", false),
+            ("complete b user=bob $out=true", false),
+        ] {
+            assert_eq!(state_after(&out(""), acts).contains(LACKS), is_owed, "{end}: {acts}");
+        }
+        let overruled = "complete a user=cfo decision=reject; complete b user=bob $out=true";
+        assert_eq!(state_after(&out("+guarded=amount"), overruled), "pay", "{end}");
+    }
+    let failed = "complete a user=cfo decision=reject; error b code=OUT";
+    assert!(state_after(&beside_cfo("job b -> j"), failed).contains(LACKS));
+}

@@ -273,3 +273,34 @@ fn a_temporary_step_takes_the_variable_for_its_decision() {
         assert_eq!(ends(&process, &acts), wanted);
     }
 }
+
+#[test]
+fn whatever_ends_a_sub_process_leaves_no_earlier_approval() {
+    let (a, b) = (bound("a", "ann", ""), bound("b", "bob", ""));
+    let event = "sub ev event {\nstart es duration=PT1H -> ee\nend ee\n}";
+    let race = "and f -> k, t\ntimer t duration=PT1H -> te\nend te terminate";
+    for (first, inside, outside) in
+        [("k", event, ""), ("f", race, ""), ("k", "", "boundary t on=p duration=PT1H -> x")]
+    {
+        let process = format!(
+            "start s -> a\n{a}\nflow a -> p\nsub p -> x {{\nstart ps -> {first}\njob k -> b\n{b}
+             flow b -> pe\nend pe terminate\n{inside}\n}}\n{outside}\n{LINES}"
+        );
+        let ends = |acts: &str| ends(&process, &format!("complete a user=ann; {acts}"));
+        assert_eq!(ends(HOUR), "rejected refused", "{process}");
+        assert_eq!(ends(&format!("complete-job k; {HOUR}")), "rejected refused", "{process}");
+        assert_eq!(ends("complete-job k; complete b user=bob"), "pay", "{process}");
+    }
+}
+
+#[test]
+fn a_run_whose_task_a_timer_has_ended_has_not_approved() {
+    let process = format!(
+        "start s -> p\nsub p -> x {{\n{}\nstart ps -> a\n{}\nflow a -> pe
+         boundary t on=a duration=PT1H -> pe\nend pe\n}}\n{LINES}",
+        runs(true),
+        bound("a", "${who}", "")
+    );
+    assert_eq!(ends(&process, &format!("complete a user=ann; {HOUR}")), "rejected refused");
+    assert_eq!(ends(&process, "complete a user=ann; complete a user=bob"), "pay");
+}

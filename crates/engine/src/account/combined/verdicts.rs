@@ -15,6 +15,7 @@ use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
+use crate::element::event_sub_process;
 use crate::element::handler::{self, Phase};
 use crate::instance::{Holder, Instance, Transition, Visit};
 use crate::key::LocalId;
@@ -163,11 +164,14 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
     let mut todo = vec![(branch, usize::MAX, true, false)];
     while let Some((own, end, is_around, is_cut_off)) = todo.pop() {
         let path = &state.branch(own).path;
-        let last = path.iter().enumerate().take(end).rev().find(|(index, visit)| {
-            let is_cut_off = is_cut_off || has_event(ctx, own, *index);
+        // The visit in which the branch reads is not over.
+        let present = path[..end.min(path.len())].last().filter(|it| is_around && it.left == 0);
+        let last = path.iter().enumerate().take(end).rev().find(|(_, visit)| {
             let inside = state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1);
+            let is_past = present.is_none_or(|it| !std::ptr::eq(it, *visit));
             let counts = |it: &Visit| {
-                !says_at(ctx, it, name).is_empty() || (is_cut_off && is_owed(ctx, it, name))
+                !says_at(ctx, it, name).is_empty()
+                    || (is_past && ctx.model.is_main(it.element) && is_owed(ctx, it, name))
             };
             sets(ctx, visit, name) || inside.chain([*visit]).any(counts)
         });
@@ -181,18 +185,19 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
             todo.extend(parent.map(|it| (it, state.passed_before(region), true, false)));
             continue;
         };
-        let is_cut_off = is_cut_off || has_event(ctx, own, index);
+        let is_cut_off = is_cut_off || is_ended_by_event(ctx, own, index);
+        let undecided = Say { rank: Rank::Undecided, value: Value::Null, at: visit.gave };
         let inner = inner_branches(ctx, visit, name);
         if inner.is_empty()
             || (!state.forks_at(visit) && (visit.done.is_some() || sets(ctx, visit, name)))
         {
-            let undecided = Say { rank: Rank::Undecided, value: Value::Null, at: visit.gave };
             let says = says_at(ctx, visit, name).into_iter();
             found.extend(
                 says.chain(is_owed(ctx, visit, name).then_some(undecided))
                     .map(|it| (it, is_cut_off)),
             );
         } else {
+            found.extend(has_missed(ctx, visit, name).then_some((undecided, is_cut_off)));
             has_runs |= ctx.element(visit.element).extras().repeat.is_some();
             todo.extend(inner.into_iter().map(|it| (it, usize::MAX, false, is_cut_off)));
         }
@@ -203,17 +208,25 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
     found.into_iter().map(|it| it.0).collect()
 }
 
-/// True for a task that was to set a variable and is not decided, or for such a call that was broken off. An error
-/// brings its own values.
+/// True for a task that was to set a variable and is not decided, or for such a call or sub-process that was broken
+/// off. An error brings its own values.
 fn is_owed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     let call = ctx.state().account().broken_off(visit).filter(|it| !it.is_by_error);
     let hands_back = |there: &Ctx<'_>| source_of(ctx, visit.element, name, there).is_some();
     (binds(ctx, visit.element, name) && visit.done.is_none())
+        || has_missed(ctx, visit, name)
         || call.is_some_and(|it| called::inside(ctx, it.child, hands_back) == Some(true))
 }
 
-fn has_event(ctx: &Ctx<'_>, branch: LocalId, index: usize) -> bool {
-    interrupted::event_behind(ctx, Spot { branch, index }).is_some()
+fn has_missed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    interrupted::never_reached(ctx, visit).into_iter().any(|it| binds(ctx, it, name))
+}
+
+fn is_ended_by_event(ctx: &Ctx<'_>, branch: LocalId, index: usize) -> bool {
+    let (state, spot) = (ctx.state(), Spot { branch, index });
+    let mut inside = spot.visit(state).region.iter().flat_map(|it| &state.region(*it).branches);
+    interrupted::event_behind(ctx, spot).is_some()
+        || inside.any(|it| event_sub_process::stands_in(ctx, *it))
 }
 
 /// The branches in a visit that count behind it, if any has a part in a variable. Of a loop, that is the last such

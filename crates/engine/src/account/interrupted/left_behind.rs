@@ -230,7 +230,7 @@ fn gone_on_from(state: &Instance, last: Spot) -> Option<Spot> {
 }
 
 /// True if a branch has not come beyond a visit.
-fn is_last(state: &Instance, spot: Spot) -> bool {
+pub(super) fn is_last(state: &Instance, spot: Spot) -> bool {
     let branch = state.branch(spot.branch);
     spot.index + 1 == branch.path.len() && !matches!(branch.at, Place::Merged(_) | Place::Away)
 }
@@ -298,7 +298,7 @@ fn visit_around(state: &Instance, spot: Spot) -> Option<Spot> {
 }
 
 /// Where the tokens of the last visit of a branch were. Those that have made a visit inside it don't count.
-fn places_at(ctx: &Ctx<'_>, spot: Spot) -> Vec<Point> {
+pub(super) fn places_at(ctx: &Ctx<'_>, spot: Spot) -> Vec<Point> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let branches = visit.region.iter().flat_map(|it| &state.region(*it).branches);
     let begun = Vec::from_iter(branches.filter_map(|it| state.branch(*it).path.first()));
