@@ -79,10 +79,13 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     ) {
         return None;
     }
-    // A vote counts here even if it did not change the result of its task.
-    let has_rejected = state.decisions().iter().any(|it| {
-        let is_reject = it.decision.as_deref().is_some_and(crate::is_refusal);
-        it.revision > found_voice.revision && it.operator == person && is_reject
+    // A vote counts here even if it did not change the result of its task, or was undone.
+    let is_opposed = state.decisions().iter().any(|it| {
+        let opposes = |word: &str| {
+            (it.operator == person && crate::is_refusal(word))
+                || (it.element == desk.element && !crate::is_yes(word))
+        };
+        it.revision > found_voice.revision && it.decision.as_deref().is_some_and(opposes)
     });
     // If an approval counted because of an earlier one, it is as old as that one.
     let mut first = found_voice;
@@ -117,7 +120,7 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
                 && it.is_by_initiator
                 && rests::saw(desk.ctx, desk.element, it))
     });
-    (is_unchanged && !has_rejected && !is_used_up(desk, vote)).then_some(*found)
+    (is_unchanged && !is_opposed && !is_used_up(desk, vote)).then_some(*found)
 }
 
 /// True if a payment has followed an approval, or a return from this task.

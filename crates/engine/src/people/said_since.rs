@@ -30,8 +30,10 @@ pub(super) fn needs_new_answer(
     way.iter().any(|spot| {
         let visit = spot.visit(state);
         let is_later = visit.done.as_ref().map_or(visit.gave, |it| it.revision) > approved_at;
-        let would_overrule =
-            || can_approve(ctx.model.definition(), Point::In(desk.element), Some(visit.element));
+        let would_overrule = || {
+            visit.element == desk.element
+                || can_approve(ctx.model.definition(), Point::In(desk.element), Some(visit.element))
+        };
         (is_later && at_any_depth(ctx, visit, &comes_between))
             || (objects(ctx, &way, *spot)
                 && (is_later || !leads_to(state, *spot, branch))
@@ -44,7 +46,7 @@ fn leads_to(state: &Instance, spot: Spot, branch: LocalId) -> bool {
 }
 
 /// True if a task or a call has ended with a refusal, or with another word that the file has a use for, and has had
-/// no further round on this way.
+/// no further decision on this way.
 fn objects(ctx: &Ctx<'_>, way: &[Spot], spot: Spot) -> bool {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let is_objection = |word: &str| {
@@ -64,6 +66,7 @@ fn objects(ctx: &Ctx<'_>, way: &[Spot], spot: Spot) -> bool {
         let again = other.visit(state);
         again.element == visit.element
             && again.number > visit.number
+            && (again.done.is_some() || !again.called.is_empty())
             && leads_to(state, spot, other.branch)
     };
     let word = visit.done.as_ref().and_then(|it| it.decision.as_deref());

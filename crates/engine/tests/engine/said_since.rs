@@ -150,3 +150,22 @@ fn a_refusal_that_is_decided_anew_outdates_nothing() {
     assert_eq!(after(process, round), "c");
     assert_eq!(after(process, &format!("{round}; complete c user=law")), "pay");
 }
+
+#[test]
+fn a_task_that_was_rejected_needs_a_new_answer_itself() {
+    for (line, act) in [
+        ("", "complete b user=cfo decision=reject"),
+        ("rework", "complete b user=cfo decision=reject"),
+        ("", "wait 3600000"),
+    ] {
+        let process = format!(
+            "start s -> a\nuser a who=tom -> b
+            user b who=tom,cfo +dedupe=all field=account:required deadline=PT1H/reject -> x
+            xor x -> fix [= decision = \"reject\"], pay default\nuser fix assignee=ines -> b {line}
+            job pay -> e\nend e"
+        );
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.caller(&format!("complete a user=tom; {act}; complete fix user=ines $account=7"));
+        assert_eq!(family.state(), "b", "{line}: {act}");
+    }
+}
