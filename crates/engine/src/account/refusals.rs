@@ -7,33 +7,28 @@
 //! A line that leads only to a refusing end, or back to the node, carries the refusal there. If an event
 //! takes a token away that could only be refused, the refusal stands again.
 
+mod reading;
+
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex, OnReject, Throw, Trigger};
-use expr::Value;
 
-use super::shared_lines::has_fallen_through;
-use super::trail::Trail;
 use super::{
     Entry, Point, called, calls, can_approve, can_reach, concerns_handler, interrupted, tokens, way,
 };
 use crate::approval::lost_refusals;
 use crate::back::{self, Spot, rules_of};
-use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate::DECISIONS;
 use crate::element::compensation;
 use crate::event::{Automatic, Cause, DebtKind, IncidentCode, OutcomeClass, TaskDecided};
-use crate::flow::{reach, region, route};
-use crate::instance::{ActivityState, DECISION, Decision, Instance, Measure, Place, Visit};
+use crate::flow::{reach, region};
+use crate::instance::{ActivityState, Instance, Measure, Place, Visit};
+use crate::is_refusal;
 use crate::key::LocalId;
-use crate::model::Role;
-use crate::model::readers::{self, Carrier, Reader};
-use crate::{APPROVE, REJECT, is_refusal};
+use crate::model::readers::{self, Carrier};
 
-/// The decisions of this many other nodes are tried in every combination.
-const COMBINED_MAX: usize = 6;
+pub(super) use reading::Read;
+use reading::{first_reading, readings};
 
 /// A refusal that stands.
 pub(crate) struct Refusal {
@@ -289,142 +284,6 @@ pub(super) fn catches_thrown(ctx: &Ctx<'_>, event: ElementIndex) -> bool {
 fn is_on(state: &Instance, way: &BTreeSet<ElementIndex>, branch: LocalId, at: Point) -> bool {
     let around = state.branches_around(branch).skip(1).filter_map(|it| reach::standing(state, it));
     around.chain([at.element()]).any(|it| way.contains(&it))
-}
-
-/// A place that a token has passed, and where an expression can read a decision.
-struct Reading {
-    spot: Spot,
-    at: Point,
-    /// The results that made `decision` there, by their revisions.
-    last: BTreeSet<u64>,
-}
-
-/// All such places, in the order of the flow.
-fn readings(ctx: &Ctx<'_>) -> Vec<Reading> {
-    let (state, mut found) = (ctx.state(), Vec::new());
-    for (branch, index) in state.way() {
-        let spot = Spot { branch, index };
-        let visit = spot.visit(state);
-        let is_left =
-            visit.left > 0 || visit.decision.is_some() || state.branch(branch).at.is_over();
-        // The lines of a fork have not seen what was decided in its branches.
-        let seen = index + usize::from(visit.done.is_some() || !state.forks_at(visit));
-        let (entry, exit) = ((Point::In(visit.element), index), (Point::Out(visit.element), seen));
-        for (at, visits) in [entry].into_iter().chain(is_left.then_some(exit)) {
-            let is_old = visit.decision.is_some() && state.is_of_earlier_version(visit);
-            if is_old || !ctx.model.readers_at(at).is_empty() {
-                found.push(Reading { spot, at, last: state.results_before(branch, visits) });
-            }
-        }
-    }
-    found
-}
-
-/// Whether a refusal was read.
-pub(super) enum Read {
-    At(Spot),
-    Not { is_computed: bool },
-}
-
-/// The first choice since a refusal that has read it, or a variable that was computed from it.
-fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) -> Read {
-    let (state, node) = (ctx.state(), ctx.element(entry.element));
-    let mut trail = Trail::default();
-    for Reading { spot, at, last } in readings {
-        let visit = spot.visit(state);
-        if visit.gave.max(visit.left) < entry.id {
-            continue;
-        }
-        let is_last = last.contains(&entry.id);
-        trail.forget_changed(ctx, *spot);
-        let region = state.region(state.branch(spot.branch).region);
-        let runs_again =
-            region.element == Some(visit.element) && region.branches.last() != Some(&spot.branch);
-        for it in ctx.model.readers_at(*at) {
-            let is_fed = trail.feeds(it);
-            match &it.role {
-                Role::Computes(Some(name)) if is_fed || it.reads(node, is_last) => {
-                    let results = results(ctx, entry, it, is_last);
-                    trail.add(ctx, *spot, (name, &it.expression), &results);
-                }
-                Role::Again if runs_again && (is_fed || it.tells(node, is_last)) => {
-                    return Read::At(*spot);
-                }
-                Role::Choice if is_fed || it.tells(node, is_last) => return Read::At(*spot),
-                _ => {}
-            }
-        }
-        let (Some(choice), Point::Out(_)) = (&visit.decision, at) else { continue };
-        // The lines of an earlier version can't be evaluated any more.
-        let is_old = state.is_of_earlier_version(visit)
-            && [DECISION, DECISIONS].iter().any(|name| choice.inputs.contains_key(*name));
-        let is_shared = || {
-            let reading = trail.conditions(ctx.model.readers_at(*at), |it| it.reads(node, is_last));
-            has_fallen_through(ctx, *spot, entry.element, &reading, &[Variables::new()])
-        };
-        let is_told = || {
-            trail.is_read(ctx, *spot, entry.element) || tells(ctx, *spot, choice, &node.id, is_last)
-        };
-        if is_old || (is_told() && !is_shared()) {
-            return Read::At(*spot);
-        }
-    }
-    Read::Not { is_computed: !trail.is_empty() }
-}
-
-/// A refusal as an expression reads it, and an approval in its place.
-fn results(ctx: &Ctx<'_>, entry: &Entry, reader: &Reader, is_last: bool) -> [Variables; 2] {
-    let node = ctx.element(entry.element);
-    let said = entry.spot.visit(ctx.state()).done.as_ref().and_then(|it| it.decision.as_deref());
-    [said.unwrap_or(REJECT), APPROVE].map(|word| {
-        let all = Variables::from([(node.id.as_str().into(), Value::from(word))]);
-        let last = is_last.then(|| (DECISION.into(), Value::from(word)));
-        let named = reader.names_only(node).then(|| (DECISIONS.into(), Value::Context(all.into())));
-        last.into_iter().chain(named).collect()
-    })
-}
-
-/// True if the lines of a visit tell the refusal of a node from an approval: with the variables
-/// that they saw, and with any decisions of the other nodes, it changes their choice. If that needs another
-/// refusal out of the way, this one must lead to the same lines by itself.
-fn tells(ctx: &Ctx<'_>, spot: Spot, choice: &Decision, node: &str, is_last: bool) -> bool {
-    let element = spot.visit(ctx.state()).element;
-    let said = match choice.inputs.get(DECISIONS) {
-        Some(Value::Context(said)) => said.as_ref().clone(),
-        _ => Variables::new(),
-    };
-    let is_no = |word: &Value| matches!(word, Value::String(word) if is_refusal(word));
-    let is_other = |(id, word): &(&Arc<str>, &Value)| &***id != node && **word != Value::Null;
-    let others: Vec<&Arc<str>> = said.iter().filter(is_other).map(|(id, _)| id).collect();
-    let chosen = |refuses: &dyn Fn(usize) -> Option<bool>, approves: bool| {
-        let (mut inputs, mut said) = (choice.inputs.clone(), said.clone());
-        for (at, id) in others.iter().enumerate() {
-            let word = refuses(at).map(|it| Value::from(if it { REJECT } else { APPROVE }));
-            said.extend(word.map(|word| ((*id).clone(), word)));
-        }
-        let own =
-            said.get_mut(node).into_iter().chain(inputs.get_mut(DECISION).filter(|_| is_last));
-        own.filter(|word| approves && is_no(word)).for_each(|word| *word = Value::from(APPROVE));
-        inputs.entry(DECISIONS.into()).and_modify(|it| *it = Value::Context(said.into()));
-        route::choose(ctx, spot.branch, element, &inputs).ok().flatten().map(|it| it.flows)
-    };
-    let matters = |refuses: &dyn Fn(usize) -> Option<bool>| {
-        let mut others = others.iter().enumerate();
-        let lifts = others.any(|(at, id)| refuses(at) == Some(false) && is_no(&said[*id]));
-        let refused = chosen(refuses, false);
-        refused != chosen(refuses, true) && (!lifts || refused.as_ref() == Some(&choice.flows))
-    };
-    let is_same = |flows: Option<Vec<FlowIndex>>| flows.as_ref() == Some(&choice.flows);
-    // Refusals that cancel each other out have come to the line of approvals.
-    if is_same(chosen(&|_| Some(false), true)) && !is_same(chosen(&|_| None, true)) {
-        return false;
-    }
-    let combinations = 0..1usize << others.len().min(COMBINED_MAX);
-    matters(&|_| None)
-        || (0..=others.len()).any(|count| matters(&|at| Some(at < count)))
-        || combinations
-            .into_iter()
-            .any(|bits| matters(&|at| Some(at < COMBINED_MAX && bits >> at & 1 == 1)))
 }
 
 impl Refusal {

@@ -237,3 +237,27 @@ fn lines_do_not_read_the_approval_of_a_tier_that_the_new_amount_leaves_out() {
         format!("{}\n{CFO} -> f\nxor g -> f {either}, a default", tiers.replace("-> a", "-> g"));
     assert_eq!(state_after(&with_draft(&lines), &format!("{first}; {RAISED}")), "a");
 }
+
+#[test]
+fn a_loop_that_runs_out_of_rounds_keeps_its_last_refusal() {
+    let process = |behind: &str| {
+        format!(
+            "start s -> p\nsub p -> {behind} {{\n<standardLoopCharacteristics loopMaximum=\"2\">\
+             <loopCondition>= decision = \"reject\"</loopCondition></standardLoopCharacteristics>
+             start ps -> a\n{CFO} -> x\nxor x -> mail [= decision = \"reject\"], pe default
+             job mail -> pe\nend pe\n}}\njob pay pays=true -> e\nend e"
+        )
+    };
+    let to_ceo =
+        process("y") + "\nxor y -> b [= decision = \"reject\"], pay default\nuser b who=ceo -> pay";
+    let reject = "complete a user=cfo decision=reject; complete-job mail";
+    for (process, last, wanted) in [
+        (process("pay"), reject, "rejected a"),
+        (process("pay"), "complete a user=cfo", "pay"),
+        (to_ceo, reject, "b"),
+    ] {
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.caller(&format!("{reject}; {last}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
