@@ -83,7 +83,7 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
                 "what was decided there rests on it, and asking again would undo a task that an event has led to; a return to that node lets it change"
             }
             None => {
-                "what was decided there rests on it, and work has gone out since, or a call that sends some has started; a return to that node lets it change, and does that work again"
+                "what was decided there rests on it, and work has gone out since, or a call that sends some has started; a return to that node or an earlier task lets it change, and does that work again"
             }
         };
         let new = entry.names.iter().filter(|name| state.changed_at(name) > began);

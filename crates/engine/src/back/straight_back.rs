@@ -207,6 +207,7 @@ fn obstacle(
         }
     }
     let why = changed_at_target(ctx, branch, plan, target)
+        .or_else(|| changed_since_step(ctx, branch, plan))
         .or_else(|| other_deciders(ctx, branch, plan))
         .or_else(|| overwrites_way(ctx, branch, plan))
         .or_else(|| unread_refusal(ctx, branch, plan));
@@ -280,6 +281,19 @@ fn changed_at_target(
     let mut names = named.chain(since.iter().map(|it| &*it.name)).filter(differs);
     let name = names.find(|name| rests::guards(ctx, target, name))?;
     Some(changed(ctx, target, name))
+}
+
+/// The reason if a guarded variable has changed since a temporary step on the way was taken. Whoever has inserted it
+/// could not say what it guards.
+fn changed_since_step(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> Option<String> {
+    let way = plan.between[1..].iter().flat_map(|it| in_order(ctx.state(), branch, it));
+    way.filter(|it| !it.1.steps.is_empty()).find_map(|(branch, visit)| {
+        let vote = visit.decided.first()?.revision;
+        let mut changed = rests::changed(ctx.state(), branch, vote, vote).into_iter();
+        let name = changed.find(|it| choices::is_guarded(ctx, &it.name))?.name;
+        let id = &ctx.element(visit.element).id;
+        Some(format!("{name} has changed since the temporary step at {id}"))
+    })
 }
 
 /// The reason if the target would open for its earlier people, and the file names others now. After a change that

@@ -112,3 +112,15 @@ fn after_a_retract_the_flow_does_not_jump_past_the_node_of_a_move() {
         assert_eq!(family.state(), "b", "{changes}");
     }
 }
+
+#[test]
+fn a_temporary_step_comes_again_for_a_new_guarded_value() {
+    let process = "start s -> a\nuser a who=tom +guarded=amount -> b\nuser b who=bob -> c
+        user c who=cy -> pay\njob pay -> e\nend e";
+    let mut family = Family::start(process, "start s -> e\nend e");
+    family.caller("insert before=b who=cfo user=tom; complete a user=tom; complete b user=cfo");
+    family.caller("complete b user=bob; complete c user=cy $amount=900; complete a user=tom");
+    assert_eq!(family.state(), "b");
+    family.caller("complete b user=cfo; complete b user=bob; complete c user=cy");
+    assert_eq!(family.state(), "pay");
+}
