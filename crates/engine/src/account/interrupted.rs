@@ -7,12 +7,15 @@ pub(crate) mod left_behind;
 mod other_way;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 
 use super::way::is_decision;
-use super::words::{EVERY, is_approval, is_yes};
-use super::{Entry, Point, called, calls, derived, has_effect, pays, refusals, waivers, way};
+use super::words::{is_approval, is_yes};
+use super::{
+    Entry, Point, called, calls, choices, derived, has_effect, pays, refusals, waivers, way,
+};
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::element::event_sub_process;
@@ -175,20 +178,17 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     let all = state.visits_that_stand();
     let is_date = it.triggers.iter().any(|it| matches!(it, Trigger::Timer(Timer::Date(_))));
     let began = if is_date { 0 } else { own.iter().map(|it| it.gave).fold(it.since, u64::min) };
-    let guards = |node: ElementIndex| match ctx.element(node).kind {
-        ElementKind::CallActivity(_) => calls::has_guards(ctx),
-        _ => !rules_of(ctx, node).guarded.is_empty(),
-    };
     let is_owed = |node: &ElementIndex| {
         let visits = all.iter().map(|it| it.1).filter(|it| it.element == *node);
         let decided = visits.filter(|it| it.done.is_some() || !it.called.is_empty());
         let last = decided.max_by_key(|it| it.number);
         let is_meanwhile = |at: u64| (began..=it.at).contains(&at);
         last.is_some_and(|last| refusals::is_refused(ctx, last) && is_meanwhile(last.gave))
+            || is_owed_in_call(ctx, it, *node, is_paid)
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at)
                     && last.is_none_or(|last| last.number < visit)
-                    && (is_paid || guards(*node))
+                    && (is_paid || guards(ctx, *node))
             })
     };
     let decides = |node: &ElementIndex| {
@@ -199,7 +199,41 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             && is_inside(ctx, *node, it.element)
     };
     let is_left = |node: &ElementIndex| !is_overruled(ctx, it, *node);
-    ahead(ctx, it).into_iter().filter(decides).filter(is_owed).filter(is_left).collect()
+    let mut ahead = ahead(ctx, it);
+    ahead.extend(it.element.filter(|node| is_owed_in_call(ctx, it, *node, is_paid)));
+    ahead.into_iter().filter(decides).filter(is_owed).filter(is_left).collect()
+}
+
+fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    match ctx.element(node).kind {
+        ElementKind::CallActivity(_) => calls::has_guards(ctx),
+        _ => !rules_of(ctx, node).guarded.is_empty(),
+    }
+}
+
+/// True if the event has broken off a call with such a node, however deep that lies.
+fn is_owed_in_call(ctx: &Ctx<'_>, it: &Interrupted<'_>, call: ElementIndex, is_paid: bool) -> bool {
+    let (state, inside) = (ctx.state(), visits_in(ctx, it.region, u64::MAX));
+    let is_broken_off = |spot: &Spot| {
+        let visit = spot.visit(state);
+        visit.element == call
+            && visit.called.is_empty()
+            && match it.region {
+                Some(_) => inside.iter().any(|it| std::ptr::eq(*it, visit)),
+                None => visit.gave == it.at,
+            }
+    };
+    let (region, never) = (Some(Instance::ROOT_REGION), u64::MAX);
+    let whole = Interrupted { element: None, region, since: never, at: never, triggers: &[] };
+    // An error event that catches a rejection is drawn for it.
+    let is_owed = |there: &Ctx<'_>| {
+        !(it.element == Some(call) && is_thrown(ctx, it) && called::is_rejected(there))
+            && !unanswered(there, &whole, is_paid).is_empty()
+    };
+    matches!(ctx.element(call).kind, ElementKind::CallActivity(_))
+        && called::instances(ctx).into_iter().any(|(child, spot)| {
+            is_broken_off(&spot) && called::inside(ctx, child, is_owed) == Some(true)
+        })
 }
 
 /// The elements that the tokens could have come to. After a thrown event, the lines around the scope don't count.
@@ -210,17 +244,26 @@ fn ahead(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> BTreeSet<ElementIndex> {
     found.into_iter().filter(|it| matches!(it, Point::In(_))).map(Point::element).collect()
 }
 
-/// The elements of a sub-process that is over which its tokens did not live to reach, whatever has ended them.
-pub(super) fn never_reached(ctx: &Ctx<'_>, visit: &Visit) -> BTreeSet<ElementIndex> {
+/// The elements of a sub-process that is over which its tokens were sure to reach, whatever has ended them.
+pub(super) fn never_reached(ctx: &Ctx<'_>, visit: &Visit) -> Vec<ElementIndex> {
     let (element, region) = (Some(visit.element), visit.region);
     let is_scope = matches!(ctx.element(visit.element).kind, ElementKind::SubProcess { .. });
     if !is_scope || region.is_none() {
-        return BTreeSet::new();
+        return Vec::new();
     }
+    let is_doubtful = |at: Point| {
+        let it = ctx.element(at.element());
+        let waits = matches!(it.kind, ElementKind::CatchEvent(_) | ElementKind::ReceiveTask { .. });
+        let chooses = it.outgoing.len() > 1 && !matches!(it.kind, ElementKind::ParallelGateway);
+        at.element() == visit.element
+            || is_event(ctx, at)
+            || (matches!(at, Point::Out(_)) && (waits || chooses))
+    };
     let all = Interrupted { element, region, since: u64::MAX, at: u64::MAX, triggers: &[] };
-    let (mut found, inside) = (ahead(ctx, &all), visits_in(ctx, region, u64::MAX));
-    found.retain(|at| is_inside(ctx, *at, element) && inside.iter().all(|it| it.element != *at));
-    found
+    let found = way::reach_until(ctx.model.definition(), tokens_in(ctx, &all), is_doubtful);
+    let inside = visits_in(ctx, region, u64::MAX);
+    let found = found.into_iter().map(Point::element).filter(|it| *it != visit.element);
+    found.filter(|at| inside.iter().all(|it| it.element != *at)).collect()
 }
 
 /// Where the tokens were, but for one that has thrown the event: the file draws that for the way that it has taken.
@@ -256,28 +299,51 @@ fn has_ended_it(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     throws_of(ctx.element(visit.element)).iter().any(ends)
 }
 
-/// True if the branch that has thrown the event has the last say of a node, or a newer approval that guards no less.
+/// The paths of the branches that have thrown the event.
+fn throwers<'c>(ctx: &'c Ctx<'_>, it: &Interrupted<'_>) -> Vec<&'c [Visit]> {
+    let branches = ctx.state().branches_in(Vec::from_iter(it.region)).into_iter();
+    let paths = branches.map(|it| &ctx.state().branch(it).path[..]);
+    let has_thrown = |path: &&[Visit]| path.last().is_some_and(|it| has_ended_it(ctx, it));
+    paths.filter(has_thrown).filter(|_| is_thrown(ctx, it)).collect()
+}
+
+/// True if such a branch has the last say of a node, or an approval that guards no less and is newer than its
+/// refusal. If the node guards nothing, that is newer than any say of it.
 fn is_overruled(ctx: &Ctx<'_>, it: &Interrupted<'_>, node: ElementIndex) -> bool {
     let state = ctx.state();
     let said = visits_in(ctx, it.region, it.at).into_iter();
     let said = said.filter(|it| it.element == node && it.done.is_some()).map(|it| it.gave);
-    let since = said.chain(state.lost_say_at(node).map(|it| it.1)).max().unwrap_or(0);
-    let stands_in = |visit: &Visit| {
-        let guards = |name: &String| {
-            let own = &rules_of(ctx, visit.element).guarded;
-            own.iter().any(|it| it == name || it == EVERY)
-        };
-        (visit.element == node && visit.gave == since)
-            || (visit.gave > since
-                && has_approved(ctx, visit)
-                && rules_of(ctx, node).guarded.iter().all(guards))
+    let lost = state.lost_say_at(node).map(|it| it.1);
+    let mut guarded = Vec::from_iter(state.variables_seen(Instance::ROOT_BRANCH).into_keys());
+    guarded.retain(|name| choices::concerns(ctx, node, name, false));
+    let since = said.chain(lost.filter(|_| guarded.is_empty())).max().unwrap_or(0);
+    let stands_in = |visit: &&Visit| {
+        let guards = |name: &Arc<str>| choices::concerns(ctx, visit.element, name, false);
+        (visit.element == node && visit.gave == since && lost < Some(since))
+            || (visit.gave > since && has_approved(ctx, visit) && guarded.iter().all(guards))
     };
-    let paths = state.branches_in(Vec::from_iter(it.region)).into_iter();
-    let mut paths = paths.map(|it| &state.branch(it).path);
-    is_thrown(ctx, it)
-        && paths.any(|path| {
-            path.last().is_some_and(|it| has_ended_it(ctx, it)) && path.iter().any(stands_in)
-        })
+    throwers(ctx, it)
+        .into_iter()
+        .flatten()
+        .any(|visit| stands_in(&visit) || visits_in(ctx, visit.region, it.at).iter().any(stands_in))
+}
+
+/// True if work or an end behind a thrown event may be what a guard is for, although the file marks no payment. The
+/// way of a refusal is not, nor one that lines have chosen.
+fn may_be_paid<'v>(
+    ctx: &Ctx<'_>,
+    it: &Interrupted<'_>,
+    node: ElementIndex,
+    mut since: impl Iterator<Item = &'v Visit>,
+) -> bool {
+    let is_refused = |path: &&[Visit]| {
+        path.iter().rfind(|it| it.done.is_some()).is_some_and(|it| refusals::is_refused(ctx, it))
+    };
+    let mut behind = without_events(ctx, [Point::Out(node)]).into_iter();
+    guards(ctx, node)
+        && !behind.any(|it| calls::leads_to_payment(ctx, it.element()))
+        && !throwers(ctx, it).iter().any(is_refused)
+        && !since.any(|it| it.decision.is_some() && ctx.element(it.element).outgoing.len() > 1)
 }
 
 /// The debts for such nodes, once the flow has come to what their approval is for. A person who approves behind
@@ -292,24 +358,13 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     }
     let is_paid = since.clone().any(|it| calls::leads_to_payment(ctx, it.element));
     let mut nodes = unanswered(ctx, &found, is_paid);
-    let whole = Interrupted {
-        element: None,
-        region: Some(Instance::ROOT_REGION),
-        since: u64::MAX,
-        at: u64::MAX,
-        triggers: &[],
-    };
-    // An error event that catches a rejection is drawn for it.
-    let is_owed = |there: &Ctx<'_>| {
-        !(is_thrown(ctx, &found) && called::is_rejected(there))
-            && !unanswered(there, &whole, is_paid).is_empty()
-    };
-    let call = state.account().broken_off(spot.visit(state));
-    if nodes.is_empty() && call.and_then(|it| called::inside(ctx, it.child, is_owed)) == Some(true)
-    {
-        nodes.extend(found.element);
-    }
-    nodes.retain(|node| stands_for(ctx, *node, since.clone().map(|it| it.element)));
+    let elements = || since.clone().map(|it| it.element);
+    nodes.retain(|node| {
+        stands_for(ctx, *node, elements())
+            && (is_paid
+                || !is_thrown(ctx, &found)
+                || may_be_paid(ctx, &found, *node, since.clone()))
+    });
     let entry =
         |element| Entry { element, ..Entry::new(DebtKind::Decision, state, spot, found.at) };
     nodes.into_iter().map(entry).collect()

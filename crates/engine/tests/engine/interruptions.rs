@@ -415,3 +415,64 @@ fn a_branch_that_ends_its_sub_process_answers_for_no_other() {
     let failed = "complete a user=cfo decision=reject; error b code=OUT";
     assert!(state_after(&beside_cfo("job b -> j"), failed).contains(LACKS));
 }
+
+#[test]
+fn a_call_that_is_cut_off_keeps_its_debts_at_any_depth() {
+    const REVIEW: &str = "start s -> f\nand f -> a, k\nuser a who=cfo +guarded=amount -> x
+        xor x -> fix [= decision = \"reject\"], j default\nuser fix assignee=ines -> a
+        job k -> j\nand j -> e\nend e";
+    let around = format!(
+        "start s -> p\nsub p -> pay {{\nstart ps -> f\nand f -> c, b\nCALL\nflow c -> pe
+        user b who=bob -> up\nend up error=OUT\nend pe\n}}\nboundary eb on=p error=OUT -> pay
+        boundary t on=p duration=PT1H -> pay\n{PAY}"
+    );
+    for (word, act, is_owed) in [
+        ("reject", HOUR, true),
+        ("reject", "complete b user=bob", true),
+        ("approve", "complete b user=bob $amount=900", true),
+        ("approve", "complete b user=bob", false),
+    ] {
+        let mut family = started(&around, REVIEW.replace("job k", "user k").leak());
+        family.child(&format!("complete a user=cfo decision={word}"));
+        family.caller(act);
+        assert_eq!(family.state().contains("c lacks the approval"), is_owed, "{word}, {act}");
+    }
+
+    let caller =
+        format!("start s -> c\nCALL\nflow c -> pay\nboundary eb on=c error=OUT -> pay\n{PAY}")
+            .replace("job pay", "job pay pays=true")
+            .replace("CALL", "call c of=child");
+    let mut family = Family::of(&caller, "start s -> c\ncall c of=inner -> e\nend e");
+    family.members[0].library.inner = Some(model(REVIEW));
+    family.members[0].may_stop = true;
+    family.caller("deploy inner=1; start by=ines");
+    family.run(2, "complete a user=cfo decision=reject; error k code=OUT");
+    assert!(family.state().contains("c lacks the approval"), "{}", family.state());
+}
+
+#[test]
+fn what_is_drawn_for_an_early_end_is_free_unless_it_pays() {
+    let process = |b: &str, behind: &str| {
+        beside_cfo(&format!("{b} -> up\nend up terminate"))
+            .replace("sub p -> pay", "sub p -> m")
+            .replace("and j -> pe", "xor j -> pe")
+            + "\n"
+            + behind
+    };
+    let (bob, rejected) = ("user b who=bob", "complete a user=cfo decision=reject");
+    let lines = "xor z -> w [= decisions.b = \"reject\"], pay default\nend w outcome=no rejected";
+    let refused = process(bob, &format!("job m -> z\n{lines}"));
+    let acts = format!("{rejected}; complete b user=bob decision=reject");
+    assert_eq!(state_after(&refused, &acts), "m");
+
+    let withdrawn = process(bob, "xor m -> w [= out = true], pay default\nend w outcome=withdrawn");
+    let acts = format!("{rejected}; complete b user=bob $out=true");
+    assert_eq!(state_after(&withdrawn, &acts), "completed withdrawn");
+
+    let marked = process(bob, "job m -> pay").replace("job pay", "job pay pays=true");
+    assert_eq!(state_after(&marked, &acts), "m");
+    assert!(state_after(&marked, &format!("{acts}; complete-job m")).contains(LACKS));
+
+    let race = process("user b who=ceo +guarded=amount", "xor m -> pay");
+    assert_eq!(state_after(&race, "complete a user=cfo; complete b user=ceo $amount=50"), "pay");
+}

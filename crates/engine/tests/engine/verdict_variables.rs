@@ -304,3 +304,53 @@ fn a_run_whose_task_a_timer_has_ended_has_not_approved() {
     assert_eq!(ends(&process, &format!("complete a user=ann; {HOUR}")), "rejected refused");
     assert_eq!(ends(&process, "complete a user=ann; complete a user=bob"), "pay");
 }
+
+#[test]
+fn an_early_end_of_a_call_or_of_the_flow_leaves_no_earlier_approval() {
+    let (a, b) = (bound("a", "ann", ""), bound("b", "bob", ""));
+    let caller = format!(
+        "start s -> a\n{a}\nflow a -> c\n<callActivity id=\"c\" calledElement=\"child\">\
+         <extensionElements><camunda:out source=\"ok\" target=\"ok\"/></extensionElements>\
+         </callActivity>\nflow c -> x\nboundary t on=c error=E -> x\n{LINES}"
+    );
+    let called = format!(
+        "start s -> f\nand f -> k, b\njob k -> te\nend te terminate\n{b}\nflow b -> e\nend e
+         sub ev event {{\nstart es duration=PT1H -> ee\nend ee\n}}"
+    );
+    for act in [HOUR, "complete-job k", "error k code=E"] {
+        let mut family = started(&caller, &called);
+        family.caller("complete a user=ann");
+        family.child(act);
+        assert_eq!(family.state(), "rejected refused", "{act}");
+    }
+    let replaced = format!(
+        "start s -> a\n{a}\nflow a -> b\n{b}\nflow b -> z\nend z outcome=done
+         sub ev event {{\nstart es duration=PT1H -> x\n{LINES}\n}}"
+    );
+    assert_eq!(ends(&replaced, &format!("complete a user=ann; {HOUR}")), "rejected refused");
+}
+
+#[test]
+fn an_early_end_hides_no_approval_that_stands_in_or_was_enough() {
+    let (a, b, d) = (bound("a", "ann", ""), bound("b", "bob", ""), bound("d", "dora", ""));
+    let deputy =
+        format!("sub ev event {{\nstart es duration=PT1H -> d\n{d}\nflow d -> ee\nend ee\n}}");
+    let script = "and f -> b, t\ntimer t duration=PT1H -> u\neval u do==true result=ok -> te\nend te terminate";
+    let late = "boundary t on=p duration=PT1H -> x";
+    for (first, inside, outside, act) in [
+        ("b", deputy.as_str(), "", "; complete d user=dora"),
+        ("f", script, "", ""),
+        ("w", "catch w signal=object -> b", late, ""),
+        ("k", "job k -> y\nxor y -> b [= count(people) > 5], pe default", late, ""),
+    ] {
+        let process = format!(
+            "start s -> a\n{a}\nflow a -> p\nsub p -> x {{\nstart ps -> {first}\n{b}
+             flow b -> pe\nend pe\n{inside}\n}}\n{outside}\n{LINES}"
+        );
+        assert_eq!(
+            ends(&process, &format!("complete a user=ann; {HOUR}{act}")),
+            "pay",
+            "{process}"
+        );
+    }
+}

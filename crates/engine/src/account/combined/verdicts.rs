@@ -9,7 +9,7 @@ use expr::Value;
 
 use super::{weight_at, word_at};
 use crate::account::weight::Weight;
-use crate::account::{called, calls, choices, interrupted, words};
+use crate::account::{called, calls, choices, derived, interrupted, words};
 use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
@@ -26,7 +26,7 @@ struct Say {
     rank: Rank,
     /// Null if an event has ended the task.
     value: Value,
-    /// When the task, or the call around it, was over.
+    /// When the task, or the call around it, was over. If it is undecided, when the token came.
     at: u64,
 }
 
@@ -113,6 +113,10 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
     let mut since =
         way.filter(|it| it.gave > undecided.at && it.done.is_some()).flat_map(|it| &it.decided);
     !refusals.any(|it| &*it.0 == name && Some(&it.1) == stored)
+        && !state
+            .visits_that_stand()
+            .iter()
+            .any(|it| it.1.gave > undecided.at && sets(ctx, it.1, name))
         && !since.any(|it| {
             state.initiator() != Some(&it.operator) && words::is_approval(it.decision.as_deref())
         })
@@ -165,7 +169,9 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
     while let Some((own, end, is_around, is_cut_off)) = todo.pop() {
         let path = &state.branch(own).path;
         // The visit in which the branch reads is not over.
-        let present = path[..end.min(path.len())].last().filter(|it| is_around && it.left == 0);
+        let present = path[..end.min(path.len())]
+            .last()
+            .filter(|it| is_around && it.left == 0 && state.outcome().is_none());
         let last = path.iter().enumerate().take(end).rev().find(|(_, visit)| {
             let inside = state.visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1);
             let is_past = present.is_none_or(|it| !std::ptr::eq(it, *visit));
@@ -181,12 +187,20 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
         todo.extend(joined.filter(|_| is_around).map(|it| (it.0, usize::MAX, false, is_cut_off)));
         let Some((index, visit)) = last else {
             let region = state.branch(own).region;
+            let mut replaced = replaced_by(ctx, own);
+            replaced.retain(|it| is_around && has_a_part(ctx, *it, name));
+            if !replaced.is_empty() {
+                todo.extend(replaced.into_iter().map(|it| (it, usize::MAX, false, true)));
+                continue;
+            }
             let parent = state.region(region).parent.filter(|_| is_around);
             todo.extend(parent.map(|it| (it, state.passed_before(region), true, false)));
             continue;
         };
-        let is_cut_off = is_cut_off || is_ended_by_event(ctx, own, index);
-        let undecided = Say { rank: Rank::Undecided, value: Value::Null, at: visit.gave };
+        let is_cut_off =
+            is_cut_off || interrupted::event_behind(ctx, Spot { branch: own, index }).is_some();
+        let at = derived::entered_at(state, Spot { branch: own, index });
+        let undecided = Say { rank: Rank::Undecided, value: Value::Null, at };
         let inner = inner_branches(ctx, visit, name);
         if inner.is_empty()
             || (!state.forks_at(visit) && (visit.done.is_some() || sets(ctx, visit, name)))
@@ -199,7 +213,10 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
         } else {
             found.extend(has_missed(ctx, visit, name).then_some((undecided, is_cut_off)));
             has_runs |= ctx.element(visit.element).extras().repeat.is_some();
-            todo.extend(inner.into_iter().map(|it| (it, usize::MAX, false, is_cut_off)));
+            let all = visit.region.iter().flat_map(|it| &state.region(*it).branches);
+            let replaced = Vec::from_iter(all.flat_map(|it| replaced_by(ctx, *it)));
+            let is_cut_off = |it: LocalId| is_cut_off || replaced.contains(&it);
+            todo.extend(inner.into_iter().map(|it| (it, usize::MAX, false, is_cut_off(it))));
         }
     }
     // The approvals of some runs or branches do not speak for an activity that an event has ended, nor for all runs.
@@ -209,10 +226,17 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
 }
 
 /// True for a task that was to set a variable and is not decided, or for such a call or sub-process that was broken
-/// off. An error brings its own values.
+/// off. An error brings its own values, unless it has cut off such a task.
 fn is_owed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
-    let call = ctx.state().account().broken_off(visit).filter(|it| !it.is_by_error);
-    let hands_back = |there: &Ctx<'_>| source_of(ctx, visit.element, name, there).is_some();
+    let call = ctx.state().account().broken_off(visit);
+    let hands_back = |there: &Ctx<'_>| {
+        source_of(ctx, visit.element, name, there).is_some_and(|(own, _)| {
+            call.is_some_and(|it| !it.is_by_error)
+                || last_says(there, Instance::ROOT_BRANCH, &own)
+                    .iter()
+                    .any(|it| it.rank == Rank::Undecided)
+        })
+    };
     (binds(ctx, visit.element, name) && visit.done.is_none())
         || has_missed(ctx, visit, name)
         || call.is_some_and(|it| called::inside(ctx, it.child, hands_back) == Some(true))
@@ -222,24 +246,26 @@ fn has_missed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     interrupted::never_reached(ctx, visit).into_iter().any(|it| binds(ctx, it, name))
 }
 
-fn is_ended_by_event(ctx: &Ctx<'_>, branch: LocalId, index: usize) -> bool {
-    let (state, spot) = (ctx.state(), Spot { branch, index });
-    let mut inside = spot.visit(state).region.iter().flat_map(|it| &state.region(*it).branches);
-    interrupted::event_behind(ctx, spot).is_some()
-        || inside.any(|it| event_sub_process::stands_in(ctx, *it))
+/// The branches that an interrupting event sub-process has ended, if it is this branch.
+fn replaced_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<LocalId> {
+    let all = ctx.state().region(ctx.state().branch(branch).region).branches.iter().copied();
+    let stands_in = event_sub_process::stands_in(ctx, branch);
+    all.filter(|it| stands_in && *it != branch).collect()
+}
+
+fn has_a_part(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
+    let path = &ctx.state().branch(branch).path;
+    let inside = ctx.state().visits_in(path.iter().filter_map(|it| it.region).collect());
+    let mut all = path.iter().chain(inside.into_iter().map(|it| it.1));
+    all.any(|it| is_owed(ctx, it, name) || !says_at(ctx, it, name).is_empty())
 }
 
 /// The branches in a visit that count behind it, if any has a part in a variable. Of a loop, that is the last such
 /// round.
 fn inner_branches(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Vec<LocalId> {
-    let has_a_part = |it: &Visit| is_owed(ctx, it, name) || !says_at(ctx, it, name).is_empty();
     let state = ctx.state();
     let mut found = Vec::from_iter(visit.region.into_iter().flat_map(|it| state.joined(it)));
-    found.retain(|it| {
-        let path = &state.branch(*it).path;
-        let inside = state.visits_in(path.iter().filter_map(|it| it.region).collect());
-        path.iter().chain(inside.into_iter().map(|it| it.1)).any(has_a_part)
-    });
+    found.retain(|it| has_a_part(ctx, *it, name));
     let is_round = |it: &LocalId| state.branch(*it).path[0].element == visit.element;
     if matches!(ctx.element(visit.element).extras().repeat, Some(Repeat::Loop { .. }))
         && found.iter().all(is_round)

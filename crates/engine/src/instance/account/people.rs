@@ -8,7 +8,7 @@ use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
 use crate::event::{BackKind, ClosedHow, Renumbering, TaskOpened, TaskOrigin, VotePart, WentBack};
-use crate::instance::{ActivityState, Added, Instance, ItemState, WorkItem};
+use crate::instance::{ActivityState, Added, Instance, ItemState, Measure, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::{RETURN, is_refusal};
 
@@ -102,8 +102,17 @@ impl Instance {
         let returned =
             went.from.filter(|_| went.kind == BackKind::Return && !went.operator.is_empty());
         let standing = self.visits_that_stand().into_iter().map(|it| it.1);
+        let is_worked_on = |visit: &Visit| {
+            self.activities().having(Measure::Calls).any(|(_, it)| {
+                (it.element, it.visit) == (visit.element, visit.number)
+                    && matches!(&it.state, ActivityState::Call(call) if call.worked)
+            })
+        };
         let lost = standing.filter(|it| {
-            (!it.decided.is_empty() || !it.called.is_empty() || returned == Some(it.element))
+            (!it.decided.is_empty()
+                || !it.called.is_empty()
+                || returned == Some(it.element)
+                || is_worked_on(it))
                 && went
                     .path
                     .iter()
