@@ -10,7 +10,7 @@ use crate::approval::is_approval;
 use crate::ctx::Ctx;
 use crate::element::handler::{self, Phase};
 use crate::event::{Automatic, Done};
-use crate::instance::{Activity, ActivityState, Carried, Instance, ItemState, Job, Place, Task};
+use crate::instance::{Activity, ActivityState, Instance, ItemState, Job, Place, Task};
 
 /// The reason if an event handler has run at a node.
 const HANDLED: &str = "an event handler has run";
@@ -206,10 +206,8 @@ fn worked_on(
 
 fn on_task(task: &Task, node: &str, reading_counts: bool) -> Option<String> {
     for item in task.items.values() {
-        // Votes of a reopened task may be older.
-        if let ItemState::Decided { by, carried, .. } = &item.state
-            && !matches!(carried, Some(Carried::Before(_)))
-        {
+        // Votes of a reopened task may be older, and nobody has worked on an automatic one.
+        if let ItemState::Decided { by, carried: None, .. } = &item.state {
             return Some(format!("{by} has voted at {node} since"));
         }
         if reading_counts && item.read_at.is_some() {

@@ -32,7 +32,8 @@ pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec
         return;
     }
     for unit in units.iter_mut().filter(|unit| unit.approved.is_none()) {
-        if let Some(found) = unit.person().and_then(|person| standing(desk, rules, person)) {
+        let person = unit.person().filter(|it| desk.directory.is_active(it));
+        if let Some(found) = person.and_then(|it| standing(desk, rules, it)) {
             let (element, visit) = (found.element(), found.visit.number);
             unit.approved = Some(Automatic::Repeated { element, visit });
         } else if speaks_first(rules, unit) {

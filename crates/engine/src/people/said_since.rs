@@ -8,8 +8,8 @@ use crate::account::{Point, called, can_approve};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::instance::{Instance, Visit};
-use crate::is_yes;
 use crate::key::LocalId;
+use crate::{is_refusal, is_yes};
 
 /// True if the approval that a person gave in a branch and at a revision may not count for this task.
 pub(super) fn needs_new_answer(
@@ -34,7 +34,12 @@ pub(super) fn needs_new_answer(
             visit.element == desk.element
                 || can_approve(ctx.model.definition(), Point::In(desk.element), Some(visit.element))
         };
+        let has_refused = visit
+            .decided
+            .iter()
+            .any(|it| it.operator == person && it.decision.as_deref().is_some_and(is_refusal));
         (is_later && at_any_depth(ctx, visit, &comes_between))
+            || (has_refused && !leads_to(state, *spot, branch))
             || (objects(ctx, &way, *spot)
                 && (is_later || !leads_to(state, *spot, branch))
                 && would_overrule())

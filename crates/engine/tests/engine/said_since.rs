@@ -169,3 +169,32 @@ fn a_task_that_was_rejected_needs_a_new_answer_itself() {
         assert_eq!(family.state(), "b", "{line}: {act}");
     }
 }
+
+#[test]
+fn an_approval_beside_an_own_reject_does_not_answer_it() {
+    let process = "start s -> f\nand f -> a, b\nuser a who=bob,cy,cfo +mode=vote +passAt=2 -> j
+        user b who=cfo -> j\nand j -> w\nuser w who=cfo +dedupe=all -> e\nend e";
+    let mut family = Family::start(process, "start s -> e\nend e");
+    family.caller("complete a user=cfo decision=reject; complete b user=cfo");
+    family.caller("complete a user=bob; complete a user=cy");
+    assert_eq!(family.state(), "w");
+}
+
+const TOM_TWICE: &str = "start s -> a\nuser a who=tom -> b\nuser b who=cfo -> w
+    user w who=tom,ceo +mode=all +dedupe=all -> e\nend e";
+
+#[test]
+fn an_approval_does_not_count_again_once_its_person_has_left() {
+    let mut family = Family::start(TOM_TWICE, "start s -> e\nend e");
+    family.caller("person cfo; person ceo; complete a user=tom; person tom off");
+    family.caller("complete b user=cfo; complete w user=ceo");
+    let codes = family.members[0].instance.incidents().values().map(|it| it.code);
+    assert_eq!(Vec::from_iter(codes), [engine::IncidentCode::NoParticipant]);
+}
+
+#[test]
+fn an_approval_that_counts_again_is_no_work_that_forbids_a_retract() {
+    let mut family = Family::start(TOM_TWICE, "start s -> e\nend e");
+    family.caller("complete a user=tom; complete b user=cfo; retract b user=cfo");
+    assert_eq!(family.state(), "b");
+}
