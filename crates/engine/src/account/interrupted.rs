@@ -35,6 +35,15 @@ struct Interrupted<'a> {
     triggers: &'a [Trigger],
 }
 
+/// An instance, whatever has ended it.
+const WHOLE: Interrupted<'_> = Interrupted {
+    element: None,
+    region: Some(Instance::ROOT_REGION),
+    since: u64::MAX,
+    at: u64::MAX,
+    triggers: &[],
+};
+
 /// The boundary event that has ended a visit.
 pub(super) fn event_behind(ctx: &Ctx<'_>, spot: Spot) -> Option<ElementIndex> {
     let path = &ctx.state().branch(spot.branch).path;
@@ -223,12 +232,10 @@ fn is_owed_in_call(ctx: &Ctx<'_>, it: &Interrupted<'_>, call: ElementIndex, is_p
                 None => visit.gave == it.at,
             }
     };
-    let (region, never) = (Some(Instance::ROOT_REGION), u64::MAX);
-    let whole = Interrupted { element: None, region, since: never, at: never, triggers: &[] };
     // An error event that catches a rejection is drawn for it.
     let is_owed = |there: &Ctx<'_>| {
         !(it.element == Some(call) && is_thrown(ctx, it) && called::is_rejected(there))
-            && !unanswered(there, &whole, is_paid).is_empty()
+            && !unanswered(there, &WHOLE, is_paid).is_empty()
     };
     matches!(ctx.element(call).kind, ElementKind::CallActivity(_))
         && called::instances(ctx).into_iter().any(|(child, spot)| {
@@ -244,25 +251,25 @@ fn ahead(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> BTreeSet<ElementIndex> {
     found.into_iter().filter(|it| matches!(it, Point::In(_))).map(Point::element).collect()
 }
 
-/// The elements of a sub-process that is over which its tokens were sure to reach, whatever has ended them.
-pub(super) fn never_reached(ctx: &Ctx<'_>, visit: &Visit) -> Vec<ElementIndex> {
-    let (element, region) = (Some(visit.element), visit.region);
-    let is_scope = matches!(ctx.element(visit.element).kind, ElementKind::SubProcess { .. });
-    if !is_scope || region.is_none() {
+/// The elements that the tokens of a sub-process, or else of the instance, were sure to reach before they were ended.
+pub(super) fn never_reached(ctx: &Ctx<'_>, visit: Option<&Visit>) -> Vec<ElementIndex> {
+    let (element, region) = visit.map_or((None, WHOLE.region), |it| (Some(it.element), it.region));
+    let is_scope = |it| matches!(ctx.element(it).kind, ElementKind::SubProcess { .. });
+    if !element.is_none_or(is_scope) || region.is_none() {
         return Vec::new();
     }
     let is_doubtful = |at: Point| {
         let it = ctx.element(at.element());
         let waits = matches!(it.kind, ElementKind::CatchEvent(_) | ElementKind::ReceiveTask { .. });
         let chooses = it.outgoing.len() > 1 && !matches!(it.kind, ElementKind::ParallelGateway);
-        at.element() == visit.element
+        Some(at.element()) == element
             || is_event(ctx, at)
             || (matches!(at, Point::Out(_)) && (waits || chooses))
     };
-    let all = Interrupted { element, region, since: u64::MAX, at: u64::MAX, triggers: &[] };
+    let all = Interrupted { element, region, ..WHOLE };
     let found = way::reach_until(ctx.model.definition(), tokens_in(ctx, &all), is_doubtful);
     let inside = visits_in(ctx, region, u64::MAX);
-    let found = found.into_iter().map(Point::element).filter(|it| *it != visit.element);
+    let found = found.into_iter().map(Point::element).filter(|it| Some(*it) != element);
     found.filter(|at| inside.iter().all(|it| it.element != *at)).collect()
 }
 
@@ -330,12 +337,7 @@ fn is_overruled(ctx: &Ctx<'_>, it: &Interrupted<'_>, node: ElementIndex) -> bool
 
 /// True if work or an end behind a thrown event may be what a guard is for, although the file marks no payment. The
 /// way of a refusal is not, nor one that lines have chosen.
-fn may_be_paid<'v>(
-    ctx: &Ctx<'_>,
-    it: &Interrupted<'_>,
-    node: ElementIndex,
-    mut since: impl Iterator<Item = &'v Visit>,
-) -> bool {
+fn may_be_paid(ctx: &Ctx<'_>, it: &Interrupted<'_>, node: ElementIndex, since: &[&Visit]) -> bool {
     let is_refused = |path: &&[Visit]| {
         path.iter().rfind(|it| it.done.is_some()).is_some_and(|it| refusals::is_refused(ctx, it))
     };
@@ -343,27 +345,57 @@ fn may_be_paid<'v>(
     guards(ctx, node)
         && !behind.any(|it| calls::leads_to_payment(ctx, it.element()))
         && !throwers(ctx, it).iter().any(is_refused)
-        && !since.any(|it| it.decision.is_some() && ctx.element(it.element).outgoing.len() > 1)
+        && !since
+            .iter()
+            .any(|it| it.decision.is_some() && ctx.element(it.element).outgoing.len() > 1)
 }
 
-/// The debts for such nodes, once the flow has come to what their approval is for. A person who approves behind
-/// the event decides in their place.
+/// The visits behind an event. None if it is waived, or if a person has approved there in the place of all.
+fn unapproved_since<'c>(ctx: &'c Ctx<'_>, at: u64, way: &[Spot]) -> Option<Vec<&'c Visit>> {
+    let since =
+        Vec::from_iter(way.iter().map(|it| it.visit(ctx.state())).filter(|it| it.gave > at));
+    (!waivers::covers(ctx, DebtKind::Decision, at) && !since.iter().any(|it| has_approved(ctx, it)))
+        .then_some(since)
+}
+
+/// True if an instance that a visit has called, or one below it, has come to its end without such a node.
+fn has_ended_without(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> bool {
+    let read = |there: &Ctx<'_>| {
+        let (state, is_open) = (there.state(), |it| !unanswered(there, it, is_paid).is_empty());
+        let way = way::current(there.model.definition(), state, None);
+        let is_left = |spot: &Spot| {
+            let (visit, is_unapproved) =
+                (spot.visit(state), |at| unapproved_since(there, at, &way).is_some());
+            let end = there.element(visit.element);
+            ended(there, *spot).is_some_and(|it| {
+                !unanswered(there, &it, is_paid).is_empty() && is_unapproved(it.at)
+            }) || (end.parent.is_none()
+                && throws_of(end).contains(&Throw::Terminate)
+                && is_open(&WHOLE))
+                || (has_ended_without(there, visit, is_paid) && is_unapproved(visit.gave))
+        };
+        !called::is_rejected(there) && way.iter().any(is_left)
+    };
+    visit.called.last().is_some_and(|it| called::inside(ctx, *it, read) == Some(true))
+}
+
+/// The debts for such nodes, once the flow has come to what their approval is for. The end of a call counts like
+/// an event that the flow has thrown.
 pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
-    let state = ctx.state();
-    let found = ended(ctx, spot).filter(|it| !waivers::covers(ctx, DebtKind::Decision, it.at));
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let call = Interrupted { element: Some(visit.element), region: None, at: visit.gave, ..WHOLE };
+    let found = ended(ctx, spot).or((!visit.called.is_empty()).then_some(call));
     let Some(found) = found else { return Vec::new() };
-    let since = way.iter().map(|it| it.visit(state)).filter(|it| it.gave > found.at);
-    if since.clone().any(|it| has_approved(ctx, it)) {
-        return Vec::new();
-    }
-    let is_paid = since.clone().any(|it| calls::leads_to_payment(ctx, it.element));
+    let Some(since) = unapproved_since(ctx, found.at, way) else { return Vec::new() };
+    let elements = || since.iter().map(|it| it.element);
+    let is_paid = elements().any(|it| calls::leads_to_payment(ctx, it));
     let mut nodes = unanswered(ctx, &found, is_paid);
-    let elements = || since.clone().map(|it| it.element);
+    if nodes.is_empty() && has_ended_without(ctx, visit, is_paid) {
+        nodes.push(visit.element);
+    }
     nodes.retain(|node| {
         stands_for(ctx, *node, elements())
-            && (is_paid
-                || !is_thrown(ctx, &found)
-                || may_be_paid(ctx, &found, *node, since.clone()))
+            && (is_paid || !is_thrown(ctx, &found) || may_be_paid(ctx, &found, *node, &since))
     });
     let entry =
         |element| Entry { element, ..Entry::new(DebtKind::Decision, state, spot, found.at) };

@@ -476,3 +476,35 @@ fn what_is_drawn_for_an_early_end_is_free_unless_it_pays() {
     let race = process("user b who=ceo +guarded=amount", "xor m -> pay");
     assert_eq!(state_after(&race, "complete a user=cfo; complete b user=ceo $amount=50"), "pay");
 }
+
+#[test]
+fn a_call_that_ends_itself_early_keeps_its_debts() {
+    let caller = "start s -> c\nCALL\nflow c -> pay\njob pay pays=true -> e\nend e";
+    let review = format!(
+        "{CFO} -> x\nxor x -> fix [= decision = \"reject\"], k default
+        user fix assignee=ines -> a\nuser k assignee=bob -> e"
+    );
+    let event = |inside: &str| {
+        format!(
+            "start s -> a\nend e outcome=ok\nsub ev event {{\nstart es duration=PT1H -> d\n{inside}\nend ee outcome=late\n}}"
+        )
+    };
+    let race =
+        "start s -> f\nand f -> a, t\ntimer t duration=PT1H -> e\nend e terminate".to_owned();
+    for (around, deputy) in [
+        (event("xor d -> ee"), ""),
+        (race, ""),
+        (event("user d who=ceo -> ee"), "; complete d user=ceo"),
+    ] {
+        for (acts, was_asked) in [
+            ("complete a user=cfo decision=reject", true),
+            ("complete a user=cfo; complete k user=bob $amount=900", true),
+            ("complete a user=cfo", false),
+        ] {
+            let mut family = started(caller, format!("{around}\n{review}").leak());
+            family.child(&format!("{acts}; {HOUR}{deputy}"));
+            let is_stopped = family.state().contains("c lacks the approval");
+            assert_eq!(is_stopped, was_asked && deputy.is_empty(), "{around}: {acts}");
+        }
+    }
+}

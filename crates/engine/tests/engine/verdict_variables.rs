@@ -354,3 +354,55 @@ fn an_early_end_hides_no_approval_that_stands_in_or_was_enough() {
         );
     }
 }
+
+#[test]
+fn a_call_that_ends_early_hands_back_what_stands_in_and_nothing_older() {
+    let caller = format!(
+        "start s -> c\n<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\" \
+         propagateAllChildVariables=\"true\"/></extensionElements></callActivity>
+         flow c -> x\nboundary t on=c error=E -> x\n{LINES}"
+    );
+    let (a, b, d) = (bound("a", "ann", ""), bound("b", "bob", ""), bound("d", "dora", ""));
+    let called = |event: &str| {
+        format!(
+            "start s -> a\n{a}\nflow a -> k\njob k -> b\n{b}\nflow b -> e\nend e
+             sub ev event {{\nstart es duration=PT1H -> d\n{event}\nend ee\n}}"
+        )
+    };
+    let deputy = format!("{d}\nflow d -> ee");
+    for (event, acts, wanted) in [
+        (deputy.as_str(), format!("{HOUR}; complete d user=dora"), "pay"),
+        ("eval d do==true result=ok -> ee", format!("complete-job k; {HOUR}"), "pay"),
+        ("xor d -> ee", HOUR.to_owned(), "rejected refused"),
+        ("xor d -> ee", "error k code=E".to_owned(), "rejected refused"),
+    ] {
+        let mut family = started(&caller, &called(event));
+        family.child(&format!("complete a user=ann; {acts}"));
+        assert_eq!(family.state(), wanted, "{event}: {acts}");
+    }
+}
+
+#[test]
+fn a_handler_that_pays_nothing_reads_the_verdict_of_an_earlier_stage() {
+    let process = format!(
+        "start s -> a\n{}\nflow a -> b\n{}\nflow b -> z\nend z outcome=done
+         sub ev event {{\nstart es duration=PT1H -> y\nxor y -> undo [= ok = true], ee default
+         job undo -> ee\nend ee outcome=cancelled\n}}",
+        bound("a", "ann", ""),
+        bound("b", "bob", "")
+    );
+    assert_eq!(ends(&process, &format!("complete a user=ann; {HOUR}")), "undo");
+}
+
+#[test]
+fn a_loop_on_the_variable_that_runs_out_of_rounds_keeps_its_refusal() {
+    let process = format!(
+        "start s -> p\nsub p -> pay {{\n<standardLoopCharacteristics loopMaximum=\"1\">\
+         <loopCondition>= ok = false</loopCondition></standardLoopCharacteristics>
+         start ps -> a\n{}\nflow a -> y\nxor y -> pe [= ok = true], fix default
+         user fix assignee=ines -> pe\nend pe\n}}\njob pay pays=true -> e\nend e",
+        bound("a", "ann", "")
+    );
+    let acts = "complete a user=ann decision=reject; complete fix user=ines";
+    assert_eq!(ends(&process, acts), "rejected a");
+}

@@ -112,7 +112,13 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
     let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
     let mut since =
         way.filter(|it| it.gave > undecided.at && it.done.is_some()).flat_map(|it| &it.decided);
-    !refusals.any(|it| &*it.0 == name && Some(&it.1) == stored)
+    let is_by_error = |pair: &[Visit]| {
+        state.account().broken_off(&pair[0]).is_some_and(|it| it.is_by_error)
+            && (undecided.at..=pair[1].left).contains(&state.changed_at(name))
+    };
+    let mut pairs = state.branches_around(branch).flat_map(|it| state.branch(it).path.windows(2));
+    stored != Some(&Value::Null)
+        && !refusals.any(|it| &*it.0 == name && Some(&it.1) == stored)
         && !state
             .visits_that_stand()
             .iter()
@@ -122,7 +128,8 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
         })
         && (!state.has_changed_since_start(name)
             || writer(ctx, name).is_some()
-            || state.decisions().iter().any(is_by_vote))
+            || state.decisions().iter().any(is_by_vote)
+            || pairs.any(is_by_error))
 }
 
 fn binds(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
@@ -188,7 +195,7 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
         let Some((index, visit)) = last else {
             let region = state.branch(own).region;
             let mut replaced = replaced_by(ctx, own);
-            replaced.retain(|it| is_around && has_a_part(ctx, *it, name));
+            replaced.retain(|it| is_around && has_a_part(ctx, *it, name) && may_pay(ctx, path));
             if !replaced.is_empty() {
                 todo.extend(replaced.into_iter().map(|it| (it, usize::MAX, false, true)));
                 continue;
@@ -232,9 +239,7 @@ fn is_owed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     let hands_back = |there: &Ctx<'_>| {
         source_of(ctx, visit.element, name, there).is_some_and(|(own, _)| {
             call.is_some_and(|it| !it.is_by_error)
-                || last_says(there, Instance::ROOT_BRANCH, &own)
-                    .iter()
-                    .any(|it| it.rank == Rank::Undecided)
+                || says_of_instance(there, &own).iter().any(|it| it.rank == Rank::Undecided)
         })
     };
     (binds(ctx, visit.element, name) && visit.done.is_none())
@@ -243,7 +248,7 @@ fn is_owed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
 }
 
 fn has_missed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
-    interrupted::never_reached(ctx, visit).into_iter().any(|it| binds(ctx, it, name))
+    interrupted::never_reached(ctx, Some(visit)).into_iter().any(|it| binds(ctx, it, name))
 }
 
 /// The branches that an interrupting event sub-process has ended, if it is this branch.
@@ -251,6 +256,32 @@ fn replaced_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<LocalId> {
     let all = ctx.state().region(ctx.state().branch(branch).region).branches.iter().copied();
     let stands_in = event_sub_process::stands_in(ctx, branch);
     all.filter(|it| stands_in && *it != branch).collect()
+}
+
+/// True if the event sub-process with which a path begins has a payment. Any other may ask how far the flow had come.
+fn may_pay(ctx: &Ctx<'_>, path: &[Visit]) -> bool {
+    let is_inside = |at| ctx.model.around(at).any(|it| it == path[0].element);
+    choices::all(ctx).any(|it| is_inside(it) && calls::leads_to_payment(ctx, it))
+}
+
+/// The says that an instance hands back. Those of its events speak for a task that they have ended.
+fn says_of_instance(ctx: &Ctx<'_>, name: &str) -> Vec<Say> {
+    let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
+    let mut says = last_says(ctx, root, name);
+    if interrupted::never_reached(ctx, None).into_iter().any(|it| binds(ctx, it, name)) {
+        let last = state.branch(root).path.len().saturating_sub(1);
+        let at = derived::entered_at(state, Spot { branch: root, index: last });
+        says.retain(|it| !it.is_yes());
+        says.push(Say { rank: Rank::Undecided, value: Value::Null, at });
+    }
+    if let Some(since) = says.iter().filter(|it| it.rank == Rank::Undecided).map(|it| it.at).min() {
+        let others = state.region(Instance::ROOT_REGION).branches.iter().filter(|it| **it != root);
+        let others = others.flat_map(|it| last_says(ctx, *it, name));
+        says.extend(others.filter(|it| it.rank != Rank::Undecided && it.at > since));
+    }
+    let has_value = state.variable(root, name).is_some();
+    says.retain(|it| it.rank != Rank::Undecided || !has_value || is_left_over(ctx, root, name, it));
+    says
 }
 
 fn has_a_part(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
@@ -290,12 +321,7 @@ fn says_at(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Vec<Say> {
             };
             Some(Say { at: visit.gave, value, rank: say.rank })
         };
-        Some(
-            last_says(there, Instance::ROOT_BRANCH, &own)
-                .into_iter()
-                .filter_map(handed_back)
-                .collect(),
-        )
+        Some(says_of_instance(there, &own).into_iter().filter_map(handed_back).collect())
     };
     called::inside(ctx, *child, read).flatten().unwrap_or_default()
 }

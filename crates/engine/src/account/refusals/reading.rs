@@ -9,6 +9,7 @@ use expr::Value;
 use crate::account::shared_lines::has_fallen_through;
 use crate::account::trail::Trail;
 use crate::account::{Entry, Point};
+use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -41,9 +42,11 @@ impl Reading {
         else {
             return false;
         };
+        let node = ctx.element(entry.element);
         let tells = |it: &Reader| {
             matches!(it.role, Role::Again)
-                && it.tells(ctx.element(entry.element), self.last.contains(&entry.id))
+                && (it.tells(node, self.last.contains(&entry.id))
+                    || it.computed.iter().any(|it| verdict::name(node) == Some(it)))
         };
         runs.element == Some(element)
             && runs.branches.get((maximum as usize).saturating_sub(1)) == Some(&run)
@@ -87,12 +90,11 @@ pub(super) fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) 
     let spent = readings.iter().find(|it| it.wants_one_more_round(ctx, entry));
     for Reading { spot, at, last } in readings {
         let visit = spot.visit(state);
-        let mut around = state.branches_around(spot.branch).skip(1);
-        if visit.gave.max(visit.left) < entry.id
-            || spent.is_some_and(|run| around.any(|it| it == run.spot.branch))
-        {
+        if visit.gave.max(visit.left) < entry.id {
             continue;
         }
+        let mut around = state.branches_around(spot.branch).skip(1);
+        let is_spent = spent.is_some_and(|run| around.any(|it| it == run.spot.branch));
         let is_last = last.contains(&entry.id);
         trail.forget_changed(ctx, *spot);
         let region = state.region(state.branch(spot.branch).region);
@@ -105,6 +107,7 @@ pub(super) fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) 
                     let results = results(ctx, entry, it, is_last);
                     trail.add(ctx, *spot, (name, &it.expression), &results);
                 }
+                _ if is_spent => {}
                 Role::Again if runs_again && (is_fed || it.tells(node, is_last)) => {
                     return Read::At(*spot);
                 }
@@ -112,7 +115,9 @@ pub(super) fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) 
                 _ => {}
             }
         }
-        let (Some(choice), Point::Out(_)) = (&visit.decision, at) else { continue };
+        let (Some(choice), Point::Out(_), false) = (&visit.decision, at, is_spent) else {
+            continue;
+        };
         // The lines of an earlier version can't be evaluated any more.
         let is_old = state.is_of_earlier_version(visit)
             && [DECISION, DECISIONS].iter().any(|name| choice.inputs.contains_key(*name));
