@@ -18,6 +18,8 @@ use crate::rejection::Rejection;
 
 const GOES_OUT: &str =
     "it is a copy of guarded data, and would go out here; change that data instead";
+const CHOOSES: &str =
+    "it is a copy of guarded data, and says who is asked here; change that data instead";
 const STAYS_WITH_TASK: &str =
     "it is a copy that stays with this task, so the process would keep the old value";
 const STAYS_INSIDE: &str = "it is a copy that stays in this sub-process, so the process would keep the old value; map it out";
@@ -267,6 +269,8 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
             } else if is_task {
                 let stays = rests::guards(ctx, element, name) && !comes_back(ctx, element, name);
                 stays.then_some(STAYS_WITH_TASK)
+            } else if chooses_people(ctx, branch, element, name) {
+                Some(CHOOSES)
             } else {
                 stays_inside(ctx, branch, element, name).then_some(STAYS_INSIDE)
             }
@@ -301,6 +305,27 @@ fn stays_inside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &st
     is_guarded_in(ctx, element, name)
         && !comes_back(ctx, element, name)
         && (is_source(name) || is_unused())
+}
+
+/// True for a copy of guarded data that never leaves its sub-process, and names people in there, or may lead past a
+/// guard of that data. They would be chosen for a value that the request does not have.
+fn chooses_people(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
+    if comes_back(ctx, element, name) || is_guarded_in(ctx, element, name) {
+        return false;
+    }
+    let made = ctx.model.made_of(name);
+    let is_made = |read: &Arc<str>| made.iter().any(|it| **it == **read);
+    let inside =
+        choices::all(ctx).filter(|at| ctx.model.around(*at).skip(1).any(|it| it == element));
+    let inside = Vec::from_iter(inside);
+    let mut asking = inside.iter().flat_map(|at| ctx.model.asks_at(*at));
+    let names_people = asking.any(|it| ctx.model.read_by(it).any(is_made));
+    let steers = inside.iter().any(|at| choices::read_at(ctx, *at).any(is_made));
+    ctx.state().variables_seen(branch).keys().any(|source| {
+        made_of(ctx.model, element, source).iter().any(|it| it == name)
+            && ((names_people && choices::is_guarded(ctx, source))
+                || (steers && is_guarded_in(ctx, element, source)))
+    })
 }
 
 /// True for a local variable of an element that could go out there unapproved: it is made of what was approved

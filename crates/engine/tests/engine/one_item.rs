@@ -98,3 +98,22 @@ fn whoever_pays_changes_no_copy_of_what_was_approved() {
         assert_eq!(family.state(), "completed e");
     }
 }
+
+#[test]
+fn nobody_changes_an_item_of_a_guarded_list_that_says_who_is_asked() {
+    for (review, is_refused) in [
+        ("xor x -> a [= item > 10], pe default\nuser a who=cfo +guarded=items -> pe", true),
+        ("user x who.users==if~item>10~then~\"cfo\"~else~\"bob\" +guarded=items -> pe", true),
+        ("user x who=cfo +guarded=items -> pe", false),
+        ("xor x -> a [= item > 10], pe default\nuser a who=cfo -> pe", false),
+    ] {
+        let process = format!(
+            "start s -> p\nsub p -> pay {{\n<multiInstanceLoopCharacteristics quorate:collection=\"= items\" \
+             quorate:elementVariable=\"item\"/>\nstart ps -> b\nuser b who=bob -> x\n{review}\nend pe\n}}
+             job pay pays=true -> e\nend e"
+        );
+        let mut family = Family::of(&process, "start s -> e\nend e");
+        let printed = family.caller("start by=ines $items=[5000]; complete b user=bob $item=5");
+        assert_eq!(printed.contains("says who is asked"), is_refused, "{review}: {printed}");
+    }
+}
