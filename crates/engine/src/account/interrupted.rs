@@ -234,8 +234,9 @@ fn is_owed_in_call(ctx: &Ctx<'_>, it: &Interrupted<'_>, call: ElementIndex, is_p
     };
     // An error event that catches a rejection is drawn for it.
     let is_owed = |there: &Ctx<'_>| {
-        !(it.element == Some(call) && is_thrown(ctx, it) && called::is_rejected(there))
-            && !unanswered(there, &WHOLE, is_paid).is_empty()
+        let is_caught =
+            it.element == Some(call) && is_thrown(ctx, it) && called::is_rejected(there);
+        !is_caught && !unanswered(there, &WHOLE, is_paid).is_empty()
     };
     matches!(ctx.element(call).kind, ElementKind::CallActivity(_))
         && called::instances(ctx).into_iter().any(|(child, spot)| {
@@ -350,12 +351,29 @@ fn may_be_paid(ctx: &Ctx<'_>, it: &Interrupted<'_>, node: ElementIndex, since: &
             .any(|it| it.decision.is_some() && ctx.element(it.element).outgoing.len() > 1)
 }
 
-/// The visits behind an event. None if it is waived, or if a person has approved there in the place of all.
-fn unapproved_since<'c>(ctx: &'c Ctx<'_>, at: u64, way: &[Spot]) -> Option<Vec<&'c Visit>> {
-    let since =
-        Vec::from_iter(way.iter().map(|it| it.visit(ctx.state())).filter(|it| it.gave > at));
-    (!waivers::covers(ctx, DebtKind::Decision, at) && !since.iter().any(|it| has_approved(ctx, it)))
-        .then_some(since)
+/// The visits behind an event, without those of other runs and the repetition around them. None if the event is waived,
+/// or if a person has approved there in the place of all. Another run's approval is none for a payment behind all runs.
+fn unapproved_since<'c>(
+    ctx: &'c Ctx<'_>,
+    (spot, at): (Spot, u64),
+    way: &[Spot],
+) -> Option<Vec<&'c Visit>> {
+    let state = ctx.state();
+    let is_own = |other: &&Spot| {
+        let visit = other.visit(state);
+        let repeats =
+            visit.region.is_some() && ctx.element(visit.element).extras().repeat.is_some();
+        let is_around = ctx.model.around(spot.visit(state).element).any(|it| it == visit.element);
+        !(way::are_apart(ctx.model.definition(), state, other.branch, spot.branch)
+            || (repeats && is_around))
+    };
+    let since = way.iter().filter(|it| it.visit(state).gave > at);
+    let own = Vec::from_iter(since.clone().filter(is_own).map(|it| it.visit(state)));
+    let is_paid = own.iter().any(|it| calls::leads_to_payment(ctx, it.element));
+    let mut approvers = since.filter(|it| !is_paid || is_own(it));
+    (!waivers::covers(ctx, DebtKind::Decision, at)
+        && !approvers.any(|it| has_approved(ctx, it.visit(state))))
+    .then_some(own)
 }
 
 /// True if an instance that a visit has called, or one below it, has come to its end without such a node.
@@ -365,7 +383,7 @@ fn has_ended_without(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> bool {
         let way = way::current(there.model.definition(), state, None);
         let is_left = |spot: &Spot| {
             let (visit, is_unapproved) =
-                (spot.visit(state), |at| unapproved_since(there, at, &way).is_some());
+                (spot.visit(state), |at| unapproved_since(there, (*spot, at), &way).is_some());
             let end = there.element(visit.element);
             ended(there, *spot).is_some_and(|it| {
                 !unanswered(there, &it, is_paid).is_empty() && is_unapproved(it.at)
@@ -386,7 +404,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let call = Interrupted { element: Some(visit.element), region: None, at: visit.gave, ..WHOLE };
     let found = ended(ctx, spot).or((!visit.called.is_empty()).then_some(call));
     let Some(found) = found else { return Vec::new() };
-    let Some(since) = unapproved_since(ctx, found.at, way) else { return Vec::new() };
+    let Some(since) = unapproved_since(ctx, (spot, found.at), way) else { return Vec::new() };
     let elements = || since.iter().map(|it| it.element);
     let is_paid = elements().any(|it| calls::leads_to_payment(ctx, it));
     let mut nodes = unanswered(ctx, &found, is_paid);

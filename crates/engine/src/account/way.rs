@@ -77,6 +77,25 @@ pub(super) fn since<'s>(
     state: &'s Instance,
     visit: &Visit,
 ) -> Vec<&'s Visit> {
+    let all = state.branches_that_stand();
+    let has_it = |it: &&LocalId| state.branch(**it).path.iter().any(|it| std::ptr::eq(it, visit));
+    let runs = all.iter().find(has_it).map(|it| runs_around(definition, state, *it));
+    let runs = runs.unwrap_or_default();
+    let own = all.iter().filter(|it| !is_beside(state, &runs, **it));
+    own.flat_map(|it| &state.branch(*it).path).filter(|it| it.gave > visit.gave).collect()
+}
+
+/// True if two branches are in the runs for different items, also once these are over.
+pub(super) fn are_apart(
+    definition: &Definition,
+    state: &Instance,
+    one: LocalId,
+    other: LocalId,
+) -> bool {
+    is_beside(state, &runs_around(definition, state, one), other)
+}
+
+fn runs_around(definition: &Definition, state: &Instance, branch: LocalId) -> Vec<LocalId> {
     let is_run = |id: &LocalId| {
         let (branch, region) = (state.branch(*id), state.region(state.branch(*id).region));
         region.activity.is_some()
@@ -88,24 +107,15 @@ pub(super) fn since<'s>(
                     )
             })
     };
-    let all = state.branches_that_stand();
-    let has_it = |it: &&LocalId| state.branch(**it).path.iter().any(|it| std::ptr::eq(it, visit));
-    let runs = Vec::from_iter(
-        all.iter()
-            .find(has_it)
-            .into_iter()
-            .flat_map(|it| state.branches_around(*it))
-            .filter(is_run),
-    );
-    let is_apart = |branch: LocalId| {
-        runs.iter().any(|run| {
-            state
-                .branches_around(branch)
-                .any(|it| it != *run && state.branch(it).region == state.branch(*run).region)
-        })
-    };
-    let own = all.iter().filter(|it| !is_apart(**it)).flat_map(|it| &state.branch(*it).path);
-    own.filter(|it| it.gave > visit.gave).collect()
+    state.branches_around(branch).filter(is_run).collect()
+}
+
+/// True for a branch in a run beside one of these.
+fn is_beside(state: &Instance, runs: &[LocalId], branch: LocalId) -> bool {
+    runs.iter().any(|run| {
+        let region = state.branch(*run).region;
+        state.branches_around(branch).any(|it| it != *run && state.branch(it).region == region)
+    })
 }
 
 /// True if the work of a visit is over, and its token has gone on or chosen its lines.

@@ -508,3 +508,34 @@ fn a_call_that_ends_itself_early_keeps_its_debts() {
         }
     }
 }
+
+#[test]
+fn a_run_that_has_expired_after_a_reject_stops_only_a_payment_behind_all_runs() {
+    let called = |work: &str| {
+        format!(
+            "start s -> a\n{CFO} -> x\nxor x -> fix [= decision = \"reject\"], k default
+            user fix assignee=ines -> a\n{work} -> e\nend e outcome=ok
+            sub ev event {{\nstart es duration=PT1H -> ee\nend ee outcome=late\n}}"
+        )
+    };
+    let caller = |work: &str| {
+        format!(
+            "start s -> c\n<callActivity id=\"c\" calledElement=\"child\"><multiInstanceLoopCharacteristics \
+             isSequential=\"true\"><loopCardinality>2</loopCardinality></multiInstanceLoopCharacteristics>\
+             </callActivity>\nflow c -> z\n{work} -> e\nend e"
+        )
+    };
+    let expires = format!("complete a user=cfo decision=reject; {HOUR}");
+    let approves = "complete a user=cfo; complete-job k";
+    for runs in [[expires.as_str(), approves], [approves, expires.as_str()]] {
+        for (inside, behind, is_stopped) in
+            [("job k", "job z pays=true", true), ("job k pays=true", "job z", false)]
+        {
+            let mut family = started(&caller(behind), called(inside).leak());
+            for acts in runs {
+                family.child(acts);
+            }
+            assert_eq!(family.state().contains("c lacks the approval"), is_stopped, "{runs:?}");
+        }
+    }
+}

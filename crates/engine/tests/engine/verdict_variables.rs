@@ -5,6 +5,7 @@ use crate::one_account::Family;
 const LINES: &str = "xor x -> pay [= ok = true], no default\njob pay pays=true -> e\n\
                      end e outcome=paid\nend no outcome=refused rejected";
 const HOUR: &str = "wait 3600000";
+const LINE: &str = "<quorate:approval onReject=\"line\"/>";
 
 /// A task that binds `ok`, with more of its extensions.
 fn bound(id: &str, user: &str, more: &str) -> String {
@@ -405,4 +406,47 @@ fn a_loop_on_the_variable_that_runs_out_of_rounds_keeps_its_refusal() {
     );
     let acts = "complete a user=ann decision=reject; complete fix user=ines";
     assert_eq!(ends(&process, acts), "rejected a");
+}
+
+#[test]
+fn each_run_counts_with_the_say_that_has_won_it() {
+    let (a, b) = (bound("a", "ann", LINE), bound("b", "bob", LINE));
+    let race = format!(
+        "start ps -> f\nand f -> a, b, t\n{a}\nflow a -> te\n{b}\nflow b -> te
+         timer t duration=PT1H -> te\nend te terminate"
+    );
+    let inside = format!("start s -> p\nsub p -> x {{\n{}\n{race}\n}}\n{LINES}", runs(true));
+    let call = format!(
+        "start s -> c\n<callActivity id=\"c\" calledElement=\"child\"><extensionElements>\
+         <camunda:out source=\"ok\" target=\"ok\"/></extensionElements>{}</callActivity>\nflow c -> x\n{LINES}",
+        runs(true)
+    );
+    let (yes, no) = ("complete a user=ann", "complete b user=bob decision=reject");
+    for process in [inside, call] {
+        for (acts, wanted) in [
+            ([yes, yes, yes], "pay"),
+            ([no, yes, yes], "rejected refused"),
+            ([HOUR, yes, yes], "rejected refused"),
+            ([no, HOUR, yes], "rejected refused"),
+        ] {
+            let mut family = Family::of(&process, &race);
+            family.caller("start by=ines $people=[1,2,3]");
+            for act in acts {
+                family.child(act);
+            }
+            assert_eq!(family.state(), wanted, "{process}: {acts:?}");
+        }
+    }
+}
+
+#[test]
+fn a_retry_reads_the_verdict_that_it_has_read_before() {
+    let process = format!(
+        "start s -> a\n{}\nflow a -> y\nxor y -> p [= ok = true], no default
+         sub p -> x {{\nstart ps -> k\njob k -> b\n{}\nflow b -> pe\nend pe\n}}
+         boundary t on=p error=E -> y\n{LINES}",
+        bound("a", "ann", ""),
+        bound("b", "bob", "")
+    );
+    assert_eq!(ends(&process, "complete a user=ann; error k code=E"), "k");
 }

@@ -9,7 +9,7 @@ use expr::Value;
 
 use super::{weight_at, word_at};
 use crate::account::weight::Weight;
-use crate::account::{called, calls, choices, derived, interrupted, words};
+use crate::account::{called, calls, choices, derived, interrupted, way, words};
 use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
@@ -50,8 +50,9 @@ impl Say {
 pub(crate) fn combine(ctx: &mut Ctx<'_>, branch: LocalId) {
     let found = names(ctx).into_iter().filter_map(|name| {
         let mut says = last_says(ctx, branch, &name);
+        let are_several = says.len() > 1;
         says.retain(|it| it.rank != Rank::Undecided);
-        let differ = says.len() > 1 && !says.iter().all(Say::is_yes);
+        let differ = are_several && !says.iter().all(Say::is_yes);
         let say = says.into_iter().max_by_key(|it| it.rank).filter(|_| differ)?;
         (ctx.state().variable(branch, &name) != Some(&say.value)).then(|| (name.into(), say.value))
     });
@@ -95,10 +96,25 @@ pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> 
         state.was_set_by_person(name) && !way.any(|it| it.gave >= say.at && has_read(it))
     };
     let counts = match say.rank {
-        Rank::Undecided => is_left_over(ctx, branch, name, &say),
+        Rank::Undecided => is_left_over(ctx, branch, name, &say) && !reads_again(ctx, branch, name),
         _ => is_of_other_item() || (!say.is_yes() && is_overwritten()),
     };
     counts.then_some(say.value)
+}
+
+/// True if a branch has come back to lines that have read a variable, and no task has set it since.
+fn reads_again(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
+    let state = ctx.state();
+    let Some((here, before)) = state.branch(branch).path.split_last() else { return false };
+    let earlier = before.iter().rfind(|it| it.element == here.element);
+    let is_said_since = |at: u64| {
+        let mut since = state.visits_that_stand().into_iter().filter(|it| it.1.gave > at);
+        state.changed_at(name) > at
+            || since.any(|it| says_at(ctx, it.1, name).iter().any(|it| it.rank != Rank::Undecided))
+    };
+    earlier.is_some_and(|it| {
+        it.decision.iter().any(|it| it.inputs.contains_key(name)) && !is_said_since(it.gave)
+    })
 }
 
 /// True if a variable still has the approval of another task or of the start, although an event has ended its task.
@@ -215,10 +231,10 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
             let says = says_at(ctx, visit, name).into_iter();
             found.extend(
                 says.chain(is_owed(ctx, visit, name).then_some(undecided))
-                    .map(|it| (it, is_cut_off)),
+                    .map(|it| (it, own, is_cut_off)),
             );
         } else {
-            found.extend(has_missed(ctx, visit, name).then_some((undecided, is_cut_off)));
+            found.extend(has_missed(ctx, visit, name).then_some((undecided, own, is_cut_off)));
             has_runs |= ctx.element(visit.element).extras().repeat.is_some();
             let all = visit.region.iter().flat_map(|it| &state.region(*it).branches);
             let replaced = Vec::from_iter(all.flat_map(|it| replaced_by(ctx, *it)));
@@ -226,9 +242,23 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
             todo.extend(inner.into_iter().map(|it| (it, usize::MAX, false, is_cut_off(it))));
         }
     }
-    // The approvals of some runs or branches do not speak for an activity that an event has ended, nor for all runs.
-    let is_unfinished = found.iter().any(|it| it.0.rank == Rank::Undecided);
-    found.retain(|(say, is_cut_off)| !(is_unfinished && (has_runs || *is_cut_off) && say.is_yes()));
+    settle(ctx, found, has_runs)
+}
+
+/// Each say comes with its branch, and whether an event has ended that. The approvals of some branches do not speak
+/// for an activity that an event has ended. Otherwise one say is enough for its run, but not for the others.
+fn settle(ctx: &Ctx<'_>, mut found: Vec<(Say, LocalId, bool)>, has_runs: bool) -> Vec<Say> {
+    let is_undecided = |it: &(Say, LocalId, bool)| it.0.rank == Rank::Undecided;
+    if found.iter().any(is_undecided) {
+        found.retain(|it| !(it.2 && it.0.is_yes()));
+        let decided = Vec::from_iter(found.iter().filter(|it| !is_undecided(it)).map(|it| it.1));
+        let has_no_say = |own| {
+            decided.iter().all(|it| way::are_apart(ctx.model.definition(), ctx.state(), *it, own))
+        };
+        if has_runs && found.iter().any(|it| is_undecided(it) && has_no_say(it.1)) {
+            found.retain(|it| !it.0.is_yes());
+        }
+    }
     found.into_iter().map(|it| it.0).collect()
 }
 
@@ -278,6 +308,9 @@ fn says_of_instance(ctx: &Ctx<'_>, name: &str) -> Vec<Say> {
         let others = state.region(Instance::ROOT_REGION).branches.iter().filter(|it| **it != root);
         let others = others.flat_map(|it| last_says(ctx, *it, name));
         says.extend(others.filter(|it| it.rank != Rank::Undecided && it.at > since));
+    }
+    if says.iter().any(|it| it.rank != Rank::Undecided) {
+        says.retain(|it| it.rank != Rank::Undecided);
     }
     let has_value = state.variable(root, name).is_some();
     says.retain(|it| it.rank != Rank::Undecided || !has_value || is_left_over(ctx, root, name, it));
