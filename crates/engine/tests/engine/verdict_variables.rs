@@ -450,3 +450,28 @@ fn a_retry_reads_the_verdict_that_it_has_read_before() {
     );
     assert_eq!(ends(&process, "complete a user=ann; error k code=E"), "k");
 }
+
+#[test]
+fn a_completion_condition_says_how_many_approvals_are_enough() {
+    let runs = runs(false).replace(
+        "/>",
+        "><completionCondition>${nrOfCompletedInstances >= 1}</completionCondition></multiInstanceLoopCharacteristics>",
+    );
+    let task = bound("a", "${who}", "").replace("</userTask>", &format!("{runs}</userTask>"));
+    let process = format!("start s -> a\n{task}\nflow a -> x\n{LINES}");
+    assert_eq!(ends(&process, "complete #7 user=ann"), "pay");
+}
+
+#[test]
+fn the_approval_of_a_parallel_run_pays_no_item_whose_time_is_over() {
+    let process = format!(
+        "start s -> p\nsub p -> e {{\n{}\nstart ps -> a\n{}\nflow a -> y\nboundary t on=a duration=PT1H -> y
+         xor y -> pay [= ok = true], pe default\njob pay pays=true -> pe\nend pe\n}}\nend e",
+        runs(false),
+        bound("a", "${who}", "")
+    );
+    assert_eq!(
+        ends(&process, &format!("complete #10 user=ann; complete-job pay; {HOUR}")),
+        "completed e"
+    );
+}

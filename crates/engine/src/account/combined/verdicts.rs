@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind, Mapping, Repeat};
+use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::{weight_at, word_at};
@@ -52,7 +52,9 @@ pub(crate) fn combine(ctx: &mut Ctx<'_>, branch: LocalId) {
         let mut says = last_says(ctx, branch, &name);
         let are_several = says.len() > 1;
         says.retain(|it| it.rank != Rank::Undecided);
-        let differ = are_several && !says.iter().all(Say::is_yes);
+        let counts =
+            |it: &Say| matches!(it.rank, Rank::Refusal(..)) || (are_several && !it.is_yes());
+        let differ = says.iter().any(counts);
         let say = says.into_iter().max_by_key(|it| it.rank).filter(|_| differ)?;
         (ctx.state().variable(branch, &name) != Some(&say.value)).then(|| (name.into(), say.value))
     });
@@ -121,7 +123,11 @@ fn reads_again(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
 /// Somebody who has approved since may have sent the same value again.
 fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> bool {
     let state = ctx.state();
-    let (stored, vote) = (state.variable(branch, name), state.writer_of(name).map(|it| it.vote));
+    let (stored, holder) = (state.variable(branch, name), state.holder_of(branch, name));
+    // The copies of runs are written later than the variable itself.
+    let changes = state.account().changes_since(0).filter(|it| Some(it.holder) == holder);
+    let last = changes.filter(|it| it.before.iter().any(|it| &*it.0 == name)).last();
+    let vote = last.and_then(|it| it.writer.as_ref()).or(state.writer_of(name)).map(|it| it.vote);
     let mut refusals =
         choices::all(ctx).filter_map(|it| verdict::variable(ctx.element(it), REJECT));
     let is_by_vote = |it: &Transition| Some(it.revision) == vote && binds(ctx, it.element, name);
@@ -235,7 +241,7 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
             );
         } else {
             found.extend(has_missed(ctx, visit, name).then_some((undecided, own, is_cut_off)));
-            has_runs |= ctx.element(visit.element).extras().repeat.is_some();
+            has_runs |= needs_all_runs(ctx.element(visit.element));
             let all = visit.region.iter().flat_map(|it| &state.region(*it).branches);
             let replaced = Vec::from_iter(all.flat_map(|it| replaced_by(ctx, *it)));
             let is_cut_off = |it: LocalId| is_cut_off || replaced.contains(&it);
@@ -243,6 +249,13 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
         }
     }
     settle(ctx, found, has_runs)
+}
+
+/// False if a completion condition says how many are enough.
+fn needs_all_runs(element: &Element) -> bool {
+    let is_enough =
+        |it: &Repeat| matches!(it, Repeat::MultiInstance(it) if it.completion.is_some());
+    element.extras().repeat.as_ref().is_some_and(|it| !is_enough(it))
 }
 
 /// Each say comes with its branch, and whether an event has ended that. The approvals of some branches do not speak
