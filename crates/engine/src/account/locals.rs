@@ -8,6 +8,7 @@ use expr::Value;
 
 use super::words::is_approval;
 use super::{Entry, Point, calls, can_reach, choices, derived, elsewhere, rests, waivers, way};
+use crate::approval::verdict;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::event::{DebtKind, Event, VariableEvent};
@@ -263,24 +264,49 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
         });
         let is_task = matches!(source.kind, ElementKind::UserTask(_));
         let goes_out = if is_task { way::pays(source) } else { elsewhere::may_wait(ctx, element) };
-        let why = |name: &str| {
+        let why = |name: &str, new: &Value| {
             if goes_out && is_guarded_outside(ctx, branch, element, name) {
                 Some(GOES_OUT)
             } else if is_task {
                 let stays = rests::guards(ctx, element, name) && !comes_back(ctx, element, name);
                 stays.then_some(STAYS_WITH_TASK)
-            } else if chooses_people(ctx, branch, element, name) {
+            } else if chooses_people(ctx, branch, element, (name, [&old.locals[name], new])) {
                 Some(CHOOSES)
             } else {
                 stays_inside(ctx, branch, element, name).then_some(STAYS_INSIDE)
             }
         };
-        let fields: Vec<_> = copies.filter_map(|it| Some((it.0.to_string(), why(it.0)?))).collect();
+        let fields: Vec<_> =
+            copies.filter_map(|it| Some((it.0.to_string(), why(it.0, it.1)?))).collect();
         if !fields.is_empty() {
             return Err(Rejection::FieldNotAllowed { node: source.id.clone(), fields });
         }
     }
     derived::overwritten::check_writes(ctx, before)
+}
+
+/// The variables that people have sent in the open task of a branch, and that only its output mappings would hand on.
+pub(crate) fn sent_to_task<'c>(ctx: &'c Ctx<'_>, branch: LocalId) -> Vec<&'c Arc<str>> {
+    let (state, own) = (ctx.state(), ctx.state().branch(branch));
+    let Some(source) = own.path.last().map(|it| ctx.element(it.element)) else { return Vec::new() };
+    let is_sent = |(name, value): &(&Arc<str>, &Value)| {
+        let around = state.holder_around(branch, name).and_then(|it| state.held_by(it)?.get(*name));
+        matches!(source.kind, ElementKind::UserTask(_))
+            && model::locals(source).all(|it| **it != ***name)
+            && ![Some(DECISION), verdict::name(source)].contains(&Some(name))
+            && around != Some(value)
+    };
+    own.locals.iter().filter(is_sent).map(|it| it.0).collect()
+}
+
+/// True if the votes of an open task have sent something that counts, and that would be lost with the task.
+pub(crate) fn loses_what_was_sent(ctx: &Ctx<'_>, branch: LocalId) -> bool {
+    let Some(task) = ctx.state().branch(branch).path.last().map(|it| it.element) else {
+        return false;
+    };
+    sent_to_task(ctx, branch)
+        .iter()
+        .any(|it| rests::guards(ctx, task, it) || comes_back(ctx, task, it))
 }
 
 /// True if an element hands on what it has in a local variable.
@@ -309,18 +335,34 @@ fn stays_inside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &st
 
 /// True for a copy of guarded data that never leaves its sub-process, and names people in there, or may lead past a
 /// guard of that data. They would be chosen for a value that the request does not have.
-fn chooses_people(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
+fn chooses_people(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    (name, values): (&str, [&Value; 2]),
+) -> bool {
     if comes_back(ctx, element, name) || is_guarded_in(ctx, element, name) {
         return false;
     }
     let made = ctx.model.made_of(name);
-    let is_made = |read: &Arc<str>| made.iter().any(|it| **it == **read);
+    let is_turned = |it: &Expression| {
+        let is_same = match (values, ctx.model.program(it).entries_of(name)) {
+            ([Value::Context(old), Value::Context(new)], Some(read)) => {
+                read.iter().all(|it| old.get(it.as_str()) == new.get(it.as_str()))
+            }
+            _ => false,
+        };
+        let mut read = ctx.model.read_by(it).filter(|it| !is_same || &***it != name);
+        read.any(|read| made.iter().any(|it| **it == **read))
+    };
     let inside =
         choices::all(ctx).filter(|at| ctx.model.around(*at).skip(1).any(|it| it == element));
     let inside = Vec::from_iter(inside);
     let mut asking = inside.iter().flat_map(|at| ctx.model.asks_at(*at));
-    let names_people = asking.any(|it| ctx.model.read_by(it).any(is_made));
-    let steers = inside.iter().any(|at| choices::read_at(ctx, *at).any(is_made));
+    let names_people = asking.any(is_turned);
+    let lines = inside.iter().flat_map(|at| &ctx.element(*at).outgoing);
+    let steers =
+        lines.filter_map(|it| ctx.model.definition().flow(*it).condition.as_ref()).any(is_turned);
     ctx.state().variables_seen(branch).keys().any(|source| {
         made_of(ctx.model, element, source).iter().any(|it| it == name)
             && ((names_people && choices::is_guarded(ctx, source))

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Who};
 use expr::Value;
 
-use crate::account::{Point, calls, choices, refusals, rests, reused, waivers, words};
+use crate::account::{Point, calls, choices, locals, refusals, rests, reused, waivers, words};
 use crate::approval::is_approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -44,6 +44,7 @@ pub(crate) fn plan(ctx: &Ctx<'_>, to: Spot, vote: Option<Arc<Task>>) -> Straight
         Some((name.as_str().into(), value.clone()))
     };
     let guarded = ctx.model.guarded().iter().filter_map(seen).collect();
+    let vote = vote.filter(|_| !locals::loses_what_was_sent(ctx, to.branch));
     StraightBack { between, vote, guarded }
 }
 

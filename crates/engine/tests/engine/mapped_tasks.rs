@@ -1,6 +1,7 @@
 //! Mappings and field rights change what a task shows and tells. No repeated approval, temporary step or added run gets
 //! round that.
 
+use crate::one_account::Family;
 use crate::owed_people::{after, says};
 
 const FORM: &str = r#"<extensionElements><fields xmlns="https://quorate.dev/form"><field name="amount" type="number"/><field name="deposit" type="number"/><field name="items" type="table" columns="what, price"/><field name="notes" type="table" columns="what, price"/></fields></extensionElements>"#;
@@ -90,5 +91,41 @@ fn no_run_is_added_for_an_item_that_the_guard_of_its_collection_has_not_seen() {
             after(&process, "start $items=[1]; complete a user=cfo; add-run p item=900 user=bob");
         assert_eq!(printed.contains("a guards its collection"), is_refused, "{printed}");
         assert_eq!(printed.starts_with('!'), is_refused, "{printed}");
+    }
+}
+
+/// Tom, and then a task whose people send only to an output mapping.
+fn with_output(people: &str, guarded: &str, output: &str) -> Family {
+    let process = format!(
+        "start s -> m\nuser m who=tom -> a\n<userTask id=\"a\"><extensionElements>\
+         <quorate:approval mode=\"all\" {guarded}><quorate:participant users=\"{people}\"/></quorate:approval>\
+         <zeebe:ioMapping><zeebe:output source=\"= {output}\" target=\"{output}\"/></zeebe:ioMapping>\
+         </extensionElements></userTask>\nflow a -> pay\njob pay pays=true -> e\nend e"
+    );
+    let mut family = Family::start(&process, "start s -> e\nend e");
+    family.caller("complete m user=tom");
+    family
+}
+
+#[test]
+fn a_guard_of_everything_approves_no_value_that_stays_in_its_task() {
+    for (sent, wanted) in [(50, "a"), (100, "pay")] {
+        let mut family = with_output("cfo", "guarded=\"*\"", "note");
+        family.caller(&format!("complete a user=cfo $amount={sent} $note=1"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_vote_is_not_kept_without_what_it_has_sent() {
+    for (guarded, output, wanted) in
+        [("guarded=\"*\"", "note", "a"), ("", "amount", "a"), ("", "note", "pay")]
+    {
+        let mut family = with_output("cfo,fin", guarded, output);
+        family.caller(
+            "complete a user=cfo $amount=50; return a user=fin to=m resubmit=straight_back",
+        );
+        family.caller("complete m user=tom; complete a user=fin");
+        assert_eq!(family.state(), wanted, "{guarded}, {output}");
     }
 }

@@ -117,3 +117,17 @@ fn nobody_changes_an_item_of_a_guarded_list_that_says_who_is_asked() {
         assert_eq!(printed.contains("says who is asked"), is_refused, "{review}: {printed}");
     }
 }
+
+#[test]
+fn a_member_of_an_item_that_chooses_nobody_can_change() {
+    let process = "start s -> p\nsub p -> e {\n<multiInstanceLoopCharacteristics quorate:collection=\"= items\" \
+        quorate:elementVariable=\"item\"/>\nstart ps -> b\nuser b who=bob -> a
+        user a who.users==item.owner +guarded=items -> pe\nend pe\n}\nend e";
+    for (sent, wanted) in [(r#"{"owner":"ann","note":1}"#, "a"), (r#"{"owner":"bob"}"#, "b")] {
+        let mut family = Family::of(process, "start s -> e\nend e");
+        family.caller(&format!(
+            r#"start by=ines $items=[{{"owner":"ann"}}]; complete b user=bob $item={sent}"#
+        ));
+        assert_eq!(family.state(), wanted);
+    }
+}
