@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, Mapping, Repeat, Text};
+use bpmn::{Element, ElementIndex, ElementKind, Expression, Mapping, Repeat, Text};
 use expr::Value;
 
 use super::words::is_approval;
@@ -276,8 +276,14 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
                 stays_inside(ctx, branch, element, name).then_some(STAYS_INSIDE)
             }
         };
-        let fields: Vec<_> =
-            copies.filter_map(|it| Some((it.0.to_string(), why(it.0, it.1)?))).collect();
+        let lost = set.variables.iter();
+        let lost =
+            lost.filter(|it| is_approved_in_vain(ctx, before, (branch, element), (it.0, it.1)));
+        let lost = lost.map(|it| (it.0.to_string(), STAYS_WITH_TASK));
+        let fields: Vec<_> = copies
+            .filter_map(|it| Some((it.0.to_string(), why(it.0, it.1)?)))
+            .chain(lost)
+            .collect();
         if !fields.is_empty() {
             return Err(Rejection::FieldNotAllowed { node: source.id.clone(), fields });
         }
@@ -285,28 +291,48 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
     derived::overwritten::check_writes(ctx, before)
 }
 
-/// The variables that people have sent in the open task of a branch, and that only its output mappings would hand on.
-pub(crate) fn sent_to_task<'c>(ctx: &'c Ctx<'_>, branch: LocalId) -> Vec<&'c Arc<str>> {
-    let (state, own) = (ctx.state(), ctx.state().branch(branch));
-    let Some(source) = own.path.last().map(|it| ctx.element(it.element)) else { return Vec::new() };
-    let is_sent = |(name, value): &(&Arc<str>, &Value)| {
-        let around = state.holder_around(branch, name).and_then(|it| state.held_by(it)?.get(*name));
-        matches!(source.kind, ElementKind::UserTask(_))
-            && model::locals(source).all(|it| **it != ***name)
-            && ![Some(DECISION), verdict::name(source)].contains(&Some(name))
-            && around != Some(value)
-    };
-    own.locals.iter().filter(is_sent).map(|it| it.0).collect()
+/// True if a person has sent a value to a task with output mappings, and the process has another. Forms send an empty
+/// text for no value.
+fn is_sent(
+    state: &Instance,
+    branch: LocalId,
+    task: &Element,
+    (name, value): (&str, &Value),
+) -> bool {
+    let around = state.holder_around(branch, name).and_then(|it| state.held_by(it)?.get(name));
+    let is_empty = |it: &Value| *it == Value::Null || *it == Value::from("");
+    matches!(task.kind, ElementKind::UserTask(_))
+        && model::locals(task).all(|it| it != name)
+        && ![Some(DECISION), verdict::name(task)].contains(&Some(name))
+        && around != Some(value)
+        && !(is_empty(value) && around.is_none_or(is_empty))
 }
 
 /// True if the votes of an open task have sent something that counts, and that would be lost with the task.
 pub(crate) fn loses_what_was_sent(ctx: &Ctx<'_>, branch: LocalId) -> bool {
-    let Some(task) = ctx.state().branch(branch).path.last().map(|it| it.element) else {
-        return false;
-    };
-    sent_to_task(ctx, branch)
-        .iter()
-        .any(|it| rests::guards(ctx, task, it) || comes_back(ctx, task, it))
+    let own = ctx.state().branch(branch);
+    let Some(task) = own.path.last().map(|it| it.element) else { return false };
+    own.locals.iter().any(|(name, value)| {
+        is_sent(ctx.state(), branch, ctx.element(task), (name, value))
+            && (rests::guards(ctx, task, name) || comes_back(ctx, task, name))
+    })
+}
+
+/// True if a person approves with a new value of what `*` guards, and no output mapping reads it. A task that names
+/// the variable is asked again instead.
+fn is_approved_in_vain(
+    ctx: &Ctx<'_>,
+    before: &Instance,
+    (branch, task): (LocalId, ElementIndex),
+    (name, value): (&str, &Value),
+) -> bool {
+    let vote = ctx.state().decisions().iter().last().filter(|it| it.revision > before.revision());
+    vote.is_some_and(|it| it.element == task && is_approval(it.decision.as_deref()))
+        && before.holder_around(branch, name).is_some()
+        && is_sent(before, branch, ctx.element(task), (name, value))
+        && rules_of(ctx, task).guarded.iter().all(|it| it != name)
+        && rests::guards(ctx, task, name)
+        && !comes_back(ctx, task, name)
 }
 
 /// True if an element hands on what it has in a local variable.

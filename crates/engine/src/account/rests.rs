@@ -335,7 +335,7 @@ fn of_own_copies(ctx: &Ctx<'_>, visit: &Visit) -> Vec<Arc<str>> {
         mappings.any(|it| it.target.first().is_some_and(|it| it == name))
     };
     let is_lost = |(name, saw): &(&Arc<str>, &Value)| {
-        guards(ctx, visit.element, name)
+        rules_of(ctx, visit.element).guarded.iter().any(|it| it == &***name)
             && !is_mapped(name)
             && state.variable_in(Instance::ROOT_REGION, name).is_some_and(|now| now != *saw)
     };

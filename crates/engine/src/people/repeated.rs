@@ -9,7 +9,7 @@ use bpmn::{Approval, Dedupe, ElementIndex, ElementKind, FieldAccess, Mode, Veto}
 use super::earlier_work::{self, Passed};
 use super::{Desk, UnitSpec, said_since};
 use crate::account::words::EVERY;
-use crate::account::{calls, locals, rests};
+use crate::account::{calls, rests};
 use crate::approval::vote::has_veto;
 use crate::back::rules_of;
 use crate::command::Variables;
@@ -179,11 +179,7 @@ pub(crate) fn keep_guarded(ctx: &mut Ctx<'_>, branch: LocalId) {
             let hiding = own.filter(|it| {
                 &***it != DECISION && state.variable_in(Instance::ROOT_REGION, it).is_some()
             });
-            let names = copies
-                .into_iter()
-                .filter(|_| ctx.model.has_guarded_copies())
-                .chain(hiding)
-                .chain(locals::sent_to_task(ctx, branch));
+            let names = copies.into_iter().filter(|_| ctx.model.has_guarded_copies()).chain(hiding);
             variables.extend(
                 names.filter_map(|it| Some((it.clone(), state.variable(branch, it)?.clone()))),
             );

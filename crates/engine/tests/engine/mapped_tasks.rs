@@ -109,17 +109,23 @@ fn with_output(people: &str, guarded: &str, output: &str) -> Family {
 
 #[test]
 fn a_guard_of_everything_approves_no_value_that_stays_in_its_task() {
-    for (sent, wanted) in [(50, "a"), (100, "pay")] {
-        let mut family = with_output("cfo", "guarded=\"*\"", "note");
-        family.caller(&format!("complete a user=cfo $amount={sent} $note=1"));
-        assert_eq!(family.state(), wanted);
+    for (output, sent, wanted) in [
+        ("note", "$amount=50", "a"),
+        ("note", "$amount=50 decision=reject", "rejected a"),
+        ("note", "$amount=100 $other=1", "pay"),
+        ("amount", "$amount=50", "pay"),
+    ] {
+        let mut family = with_output("cfo", "guarded=\"*\"", output);
+        let printed = family.caller(&format!("complete a user=cfo {sent}"));
+        assert_eq!(family.state(), wanted, "{output}: {sent}");
+        assert_eq!(printed.contains("FIELD_NOT_ALLOWED"), wanted == "a", "{printed}");
     }
 }
 
 #[test]
 fn a_vote_is_not_kept_without_what_it_has_sent() {
     for (guarded, output, wanted) in
-        [("guarded=\"*\"", "note", "a"), ("", "amount", "a"), ("", "note", "pay")]
+        [("guarded=\"*\"", "amount", "a"), ("", "amount", "a"), ("", "note", "pay")]
     {
         let mut family = with_output("cfo,fin", guarded, output);
         family.caller(

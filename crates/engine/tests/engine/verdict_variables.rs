@@ -304,6 +304,8 @@ fn a_run_whose_task_a_timer_has_ended_has_not_approved() {
     );
     assert_eq!(ends(&process, &format!("complete a user=ann; {HOUR}")), "rejected refused");
     assert_eq!(ends(&process, "complete a user=ann; complete a user=bob"), "pay");
+    let deputy = process.replace("PT1H -> pe", "PT1H -> d\nuser d assignee=dora -> pe");
+    assert_eq!(ends(&deputy, &format!("complete a user=ann; {HOUR}; complete d user=dora")), "pay");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //! together, and a branch reads only what was decided on its own way.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
@@ -132,8 +133,7 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
         choices::all(ctx).filter_map(|it| verdict::variable(ctx.element(it), REJECT));
     let is_by_vote = |it: &Transition| Some(it.revision) == vote && binds(ctx, it.element, name);
     let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
-    let mut since =
-        way.filter(|it| it.gave > undecided.at && it.done.is_some()).flat_map(|it| &it.decided);
+    let mut since = way.filter(|it| it.gave > undecided.at);
     let is_by_error = |pair: &[Visit]| {
         state.account().broken_off(&pair[0]).is_some_and(|it| it.is_by_error)
             && (undecided.at..=pair[1].left).contains(&state.changed_at(name))
@@ -145,13 +145,19 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
             .visits_that_stand()
             .iter()
             .any(|it| it.1.gave > undecided.at && sets(ctx, it.1, name))
-        && !since.any(|it| {
-            state.initiator() != Some(&it.operator) && words::is_approval(it.decision.as_deref())
-        })
+        && !since.any(|it| approves(state, it))
         && (!state.has_changed_since_start(name)
             || writer(ctx, name).is_some()
             || state.decisions().iter().any(is_by_vote)
             || pairs.any(is_by_error))
+}
+
+/// True for a decided task at which somebody other than the initiator has approved.
+fn approves(state: &Instance, visit: &Visit) -> bool {
+    let approves = |it: &Arc<Transition>| {
+        state.initiator() != Some(&it.operator) && words::is_approval(it.decision.as_deref())
+    };
+    visit.done.is_some() && visit.decided.iter().any(approves)
 }
 
 fn binds(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
@@ -235,8 +241,9 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
             || (!state.forks_at(visit) && (visit.done.is_some() || sets(ctx, visit, name)))
         {
             let says = says_at(ctx, visit, name).into_iter();
+            let has_deputy = !is_around && path[index + 1..].iter().any(|it| approves(state, it));
             found.extend(
-                says.chain(is_owed(ctx, visit, name).then_some(undecided))
+                says.chain((is_owed(ctx, visit, name) && !has_deputy).then_some(undecided))
                     .map(|it| (it, own, is_cut_off)),
             );
         } else {
