@@ -35,7 +35,9 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     for &spot in &way {
         debts::at(ctx, spot, &mut found);
         found.extend(interrupted::owed(ctx, spot, &way));
-        found.extend(combined::disputed(ctx, spot));
+        found.extend(
+            combined::disputed(ctx, spot).or_else(|| combined::outcomes::passed_over(ctx, spot)),
+        );
         found.extend(called::kept_there(ctx, spot).or_else(|| calls::withheld(ctx, spot)));
         found.extend(handed_in::overwritten(ctx, spot));
         found.extend(locals::approved_inside(ctx, spot));

@@ -190,7 +190,7 @@ pub(crate) fn signs_approvals(rules: &Approval) -> bool {
 /// name is that.
 pub(crate) fn as_read<'w>(model: &Model, word: &'w str) -> &'w str {
     let is_plain_yes = word != APPROVE && is_yes(word) && !model.compares_with(word);
-    if is_plain_yes && model.compares_with(APPROVE) { APPROVE } else { word }
+    if is_plain_yes && model.has_text(APPROVE) { APPROVE } else { word }
 }
 
 /// True if a node takes this word. A word that only lines name is taken if it `reaches_lines`.

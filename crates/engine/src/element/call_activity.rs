@@ -6,7 +6,7 @@ use bpmn::{Binding, CallActivity, ElementIndex};
 use expr::Value;
 
 use super::{boundary_event, compensation, io_mapping, repetition};
-use crate::account::rests;
+use crate::account::{called, rests, words};
 use crate::back;
 use crate::command::{DefinitionRef, Variables};
 use crate::ctx::{Automatism, Ctx, Move};
@@ -18,7 +18,7 @@ use crate::event::{
 use crate::flow::region;
 use crate::flow::signal::{self, Origin};
 use crate::flow::throw::{self, Kind, Thrown};
-use crate::instance::{Call, OUTCOME_VARIABLES};
+use crate::instance::{Call, DECISION, OUTCOME_VARIABLES};
 use crate::key::LocalId;
 use crate::library::Pick;
 
@@ -202,20 +202,31 @@ fn finished(ctx: &mut Ctx<'_>, id: LocalId, outcome: &Outcome, variables: &Varia
     let (branch, element) = (activity.branch, activity.element);
     let bpmn::ElementKind::CallActivity(rules) = &ctx.element(element).kind else { return };
     let mut seen = variables.clone();
-    if reads_outcome(ctx, branch, element) {
+    if let Some(Value::String(word)) = seen.get_mut(DECISION) {
+        *word = words::as_read(ctx.model, word).into();
+    }
+    let own_words =
+        Variables::from_iter(seen.get_key_value(DECISION).map(|it| (it.0.clone(), it.1.clone())));
+    let is_read_later = called::is_end_read_behind(ctx, element);
+    if is_read_later || reads_outcome(ctx, branch, element) {
         let words = [outcome.code.as_str(), outcome.class.as_str()].map(Value::from);
         let told: Variables = OUTCOME_VARIABLES.map(Into::into).into_iter().zip(words).collect();
         seen.extend(told.clone());
-        if repetition::is_run(ctx.state(), branch, element) {
-            ctx.emit(LocalsSet { branch, variables: told });
-        } else {
+        let is_run = repetition::is_run(ctx.state(), branch, element);
+        if is_read_later || !is_run {
             ctx.set_variables_around(branch, &told);
+        }
+        if is_run {
+            ctx.emit(LocalsSet { branch, variables: told });
         }
     }
     // Output mappings see all variables of the called instance. Variables that they do not map stay
     // with the call.
     let sees_all = rules.all_out || ctx.results_stay_local(element);
     let mut back = if sees_all { variables.clone() } else { Variables::new() };
+    if ctx.results_stay_local(element) {
+        back.extend(own_words);
+    }
     let outputs = evaluate::mappings_over(ctx, &seen, &rules.outputs);
     let own = evaluate::mappings_over(ctx, &seen, &rules.own.outputs);
     match outputs.and_then(|outputs| Ok((outputs, own?))) {

@@ -259,6 +259,11 @@ impl Model {
         self.readers.iter().any(|it| it.texts.iter().any(|it| it == word))
     }
 
+    /// True if it is written in any expression.
+    pub(crate) fn has_text(&self, word: &str) -> bool {
+        self.feel.values().chain(self.uel.values()).any(|it| it.texts().any(|it| it == word))
+    }
+
     /// True if an expression reads the decision of a task in `decisions`.
     pub(crate) fn reads_by_name(&self, task: &Element) -> bool {
         self.readers.iter().any(|it| it.reads(task, false))

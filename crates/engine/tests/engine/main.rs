@@ -56,6 +56,7 @@ mod contract;
 mod data_objects;
 mod endings;
 mod graph;
+mod call_outcomes;
 mod calls_out;
 mod reach;
 mod lines;
