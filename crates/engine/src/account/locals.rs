@@ -333,6 +333,7 @@ fn is_approved_in_vain(
         && rules_of(ctx, task).guarded.iter().all(|it| it != name)
         && rests::guards(ctx, task, name)
         && !comes_back(ctx, task, name)
+        && model::results(ctx.element(task)).all(|it| it != name)
 }
 
 /// True if an element hands on what it has in a local variable.

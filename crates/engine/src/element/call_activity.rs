@@ -18,7 +18,7 @@ use crate::event::{
 use crate::flow::region;
 use crate::flow::signal::{self, Origin};
 use crate::flow::throw::{self, Kind, Thrown};
-use crate::instance::{Call, DECISION, OUTCOME_VARIABLES};
+use crate::instance::{ActivityState, Call, DECISION, OUTCOME_VARIABLES};
 use crate::key::LocalId;
 use crate::library::Pick;
 
@@ -207,7 +207,11 @@ fn finished(ctx: &mut Ctx<'_>, id: LocalId, outcome: &Outcome, variables: &Varia
     }
     let own_words =
         Variables::from_iter(seen.get_key_value(DECISION).map(|it| (it.0.clone(), it.1.clone())));
-    let is_read_later = called::is_end_read_behind(ctx, element);
+    // A call in which nobody has worked does not hide the outcome of an earlier one from lines further on.
+    let is_helper = matches!(&activity.state, ActivityState::Call(call) if !call.worked)
+        && ctx.state().variable(branch, OUTCOME_VARIABLES[0]).is_some()
+        && ctx.state().account().all_called().any(|it| it.0 != element);
+    let is_read_later = !is_helper && called::is_end_read_behind(ctx, element);
     if is_read_later || reads_outcome(ctx, branch, element) {
         let words = [outcome.code.as_str(), outcome.class.as_str()].map(Value::from);
         let told: Variables = OUTCOME_VARIABLES.map(Into::into).into_iter().zip(words).collect();

@@ -80,3 +80,32 @@ fn a_word_for_yes_is_approve_in_every_expression() {
         assert_eq!(family.state(), "cfo", "{mapping}");
     }
 }
+
+#[test]
+fn an_outcome_does_not_outlive_its_call() {
+    let process =
+        "start s -> d\nuser d who.initiator=true -> y\nxor y -> c [= amount < 500], k default
+        call c of=child -> k\nboundary t on=c duration=PT1H -> k\nuser k who=bob -> x
+        xor x -> pay [= calledOutcome = \"approved\"], ceo default\nuser ceo who=ceo -> pay
+        job pay pays=true -> e\nend e";
+    for again in ["complete d user=ines $amount=900", "complete d user=ines; wait 3600000"] {
+        let mut family = started(process, CALLED);
+        family.caller("complete d user=ines");
+        family.child("complete a user=ann");
+        family.caller(&format!("return k user=bob to=d; {again}; complete k user=bob"));
+        assert_eq!(family.state(), "ceo", "{again}");
+    }
+}
+
+#[test]
+fn a_yes_of_the_last_run_hides_no_outcome_that_takes_the_default_line() {
+    let process = format!(
+        "start s -> c\n<callActivity id=\"c\" calledElement=\"child\">{RUNS}</callActivity>\nflow c -> x
+        xor x -> pay [= calledOutcome = \"approved\"], ceo default\nuser ceo who=ceo -> pay
+        job pay pays=true -> e\nend e"
+    );
+    let mut family = started(&process, CALLED);
+    family.child("complete a user=ann decision=escalate");
+    family.child("complete a user=ann");
+    assert!(family.state().contains("`approved` and `escalated`"), "{}", family.state());
+}
