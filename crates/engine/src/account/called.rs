@@ -213,31 +213,6 @@ fn tells(ctx: &Ctx<'_>, spot: Spot, ends: &[Variables]) -> bool {
         && is_told_apart(ctx, visit, ends[1..].iter().map(chooses_otherwise))
 }
 
-/// True if anything further on than a call itself reads how a call has ended.
-pub(crate) fn is_end_read_behind(ctx: &Ctx<'_>, call: ElementIndex) -> bool {
-    let readers = ctx.model.end_readers();
-    let reads = |it: &Reader| {
-        let is_own = it.at.element() == call && !matches!(it.role, Role::Line);
-        let is_other_call =
-            matches!(ctx.element(it.at.element()).kind, ElementKind::CallActivity(_))
-                && it.at.element() != call;
-        !is_own
-            && !is_other_call
-            && ctx.model.read_by(&it.expression).any(|it| OUTCOME_VARIABLES.contains(&&**it))
-    };
-    // Behind the next call, its own end counts.
-    let is_call = |at: Point| {
-        matches!(
-            (at, &ctx.element(at.element()).kind),
-            (Point::In(_), ElementKind::CallActivity(_))
-        )
-    };
-    !readers.is_empty()
-        && way::reach_until(ctx.model.definition(), [Point::Out(call)], is_call)
-            .into_iter()
-            .any(|at| at_place(readers, at).iter().any(reads))
-}
-
 /// True if a choice at a place can read how a call has ended.
 pub(super) fn may_read_end(ctx: &Ctx<'_>, call: &Visit, at: Point) -> bool {
     let chooses = |it: &Reader| matches!(it.role, Role::Line | Role::Choice | Role::Again);

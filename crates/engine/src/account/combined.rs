@@ -4,7 +4,7 @@
 //! variable stands for a decision.
 
 pub(crate) mod call_words;
-pub(crate) mod outcomes;
+pub(super) mod outcomes;
 pub(crate) mod verdicts;
 
 use bpmn::ElementIndex;

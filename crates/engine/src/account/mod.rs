@@ -136,6 +136,11 @@ impl Entry {
                     self.names.join("` and `")
                 )
             }
+            DebtKind::Word if self.retry.is_some() => {
+                format!(
+                    "a call has ended as `{names}`, and the lines of {node} have not read that: map calledOutcome at the call"
+                )
+            }
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
             DebtKind::Value => self.value_told(ctx, node, &names),
             DebtKind::Branch => format!("a branch of {node} was not finished"),

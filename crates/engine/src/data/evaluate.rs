@@ -123,9 +123,6 @@ impl Seen<'_> {
             (DECISION, From::Branch(branch)) => {
                 self.ctx.state().variable_decision(branch).filter(|_| !self.is_undecided(branch))
             }
-            (_, From::Branch(branch)) if combined::outcomes::is_stale(self.ctx, branch, name) => {
-                None
-            }
             (_, From::Branch(branch)) => self.ctx.state().variable(branch, name),
             (_, From::Scope(scope)) => self.ctx.state().variable_in(scope, name),
         }

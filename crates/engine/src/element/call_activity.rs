@@ -6,7 +6,7 @@ use bpmn::{Binding, CallActivity, ElementIndex};
 use expr::Value;
 
 use super::{boundary_event, compensation, io_mapping, repetition};
-use crate::account::{called, rests, words};
+use crate::account::{rests, words};
 use crate::back;
 use crate::command::{DefinitionRef, Variables};
 use crate::ctx::{Automatism, Ctx, Move};
@@ -18,7 +18,7 @@ use crate::event::{
 use crate::flow::region;
 use crate::flow::signal::{self, Origin};
 use crate::flow::throw::{self, Kind, Thrown};
-use crate::instance::{ActivityState, Call, DECISION, OUTCOME_VARIABLES};
+use crate::instance::{Call, DECISION, OUTCOME_VARIABLES};
 use crate::key::LocalId;
 use crate::library::Pick;
 
@@ -201,36 +201,29 @@ fn finished(ctx: &mut Ctx<'_>, id: LocalId, outcome: &Outcome, variables: &Varia
     let activity = ctx.state().activity(id).expect("the caller has seen that it is open");
     let (branch, element) = (activity.branch, activity.element);
     let bpmn::ElementKind::CallActivity(rules) = &ctx.element(element).kind else { return };
-    let mut seen = variables.clone();
-    if let Some(Value::String(word)) = seen.get_mut(DECISION) {
+    // The mappings read a word as the lines of this file do.
+    let mut mapped_from = variables.clone();
+    if let Some(Value::String(word)) = mapped_from.get_mut(DECISION) {
         *word = words::as_read(ctx.model, word).into();
     }
-    let own_words =
-        Variables::from_iter(seen.get_key_value(DECISION).map(|it| (it.0.clone(), it.1.clone())));
-    // A call in which nobody has worked does not hide the outcome of an earlier one from lines further on.
-    let is_helper = matches!(&activity.state, ActivityState::Call(call) if !call.worked)
-        && ctx.state().variable(branch, OUTCOME_VARIABLES[0]).is_some()
-        && ctx.state().account().all_called().any(|it| it.0 != element);
-    let is_read_later = !is_helper && called::is_end_read_behind(ctx, element);
-    if is_read_later || reads_outcome(ctx, branch, element) {
+    let mut seen = mapped_from.clone();
+    if reads_outcome(ctx, branch, element) {
         let words = [outcome.code.as_str(), outcome.class.as_str()].map(Value::from);
         let told: Variables = OUTCOME_VARIABLES.map(Into::into).into_iter().zip(words).collect();
         seen.extend(told.clone());
-        let is_run = repetition::is_run(ctx.state(), branch, element);
-        if is_read_later || !is_run {
-            ctx.set_variables_around(branch, &told);
-        }
-        if is_run {
+        if repetition::is_run(ctx.state(), branch, element) {
             ctx.emit(LocalsSet { branch, variables: told });
+        } else {
+            ctx.set_variables_around(branch, &told);
         }
     }
     // Output mappings see all variables of the called instance. Variables that they do not map stay
     // with the call.
-    let sees_all = rules.all_out || ctx.results_stay_local(element);
-    let mut back = if sees_all { variables.clone() } else { Variables::new() };
-    if ctx.results_stay_local(element) {
-        back.extend(own_words);
-    }
+    let mut back = match (ctx.results_stay_local(element), rules.all_out) {
+        (true, _) => mapped_from,
+        (false, true) => variables.clone(),
+        (false, false) => Variables::new(),
+    };
     let outputs = evaluate::mappings_over(ctx, &seen, &rules.outputs);
     let own = evaluate::mappings_over(ctx, &seen, &rules.own.outputs);
     match outputs.and_then(|outputs| Ok((outputs, own?))) {

@@ -1,4 +1,4 @@
-//! A line reads how a call has ended, wherever it lies, and takes every word for yes as `approve`.
+//! No line pays past the outcome of a call that it has not read, and every word for yes is `approve`.
 
 use crate::one_account::Family;
 
@@ -15,15 +15,23 @@ fn started(process: &str, called: &str) -> Family {
     family
 }
 
+const UNREAD: &str = "a call has ended as `escalated`";
+
 #[test]
-fn a_line_behind_other_work_reads_the_outcome() {
-    for (word, wanted) in [("escalate", "cfo"), ("approve", "pay")] {
-        let mut family =
-            started(&format!("start s -> c\ncall c of=child -> m\njob m -> x\n{LINES}"), CALLED);
+fn a_line_behind_other_work_pays_past_no_outcome_that_it_is_drawn_for() {
+    let process = format!("start s -> c\ncall c of=child -> m\njob m -> x\n{LINES}");
+    for (word, wanted) in [("escalate", UNREAD), ("approve", "pay")] {
+        let mut family = started(&process, CALLED);
         family.child(&format!("complete a user=ann decision={word}"));
         family.caller("complete-job m");
-        assert_eq!(family.state(), wanted);
+        assert_is(&family, wanted);
     }
+}
+
+#[track_caller]
+fn assert_is(family: &Family, wanted: &str) {
+    let state = family.state();
+    assert!(state == wanted || (wanted == UNREAD && state.contains(UNREAD)), "{state}");
 }
 
 #[test]
@@ -33,23 +41,23 @@ fn the_outcome_of_one_call_hides_none_beside_it_that_has_its_own_line() {
     );
     let fork =
         "start s -> f\nand f -> c, d\ncall c of=child -> j\ncall d of=child -> j\nand j -> x";
-    for calls in [&runs, fork] {
-        for (words, wanted) in [
-            (["approve", "approve"], "pay"),
-            (["approve", "escalate"], "cfo"),
-            (["escalate", "escalate"], "cfo"),
-            (["escalate", "approve"], "`approved` and `escalated`"),
-        ] {
-            let mut family = started(&format!("{calls}\n{LINES}"), CALLED);
-            for (at, word) in words.iter().enumerate() {
-                family.run(at + 1, &format!("complete a user=ann decision={word}"));
-            }
-            let state = family.state();
-            assert!(
-                state == wanted || (wanted.len() > 3 && state.contains(wanted)),
-                "{calls}, {words:?}: {state}"
-            );
+    let by_default = "xor x -> pay [= calledOutcome = \"approved\"], cfo default
+        user cfo who=cfo -> pay\njob pay pays=true -> e\nend e";
+    for (calls, lines, words, wanted) in [
+        (runs.as_str(), LINES, ["approve", "approve"], "pay"),
+        (&runs, LINES, ["approve", "escalate"], UNREAD),
+        (&runs, LINES, ["escalate", "approve"], UNREAD),
+        (fork, LINES, ["approve", "approve"], "pay"),
+        (fork, LINES, ["approve", "escalate"], "cfo"),
+        (fork, LINES, ["escalate", "approve"], UNREAD),
+        (fork, by_default, ["approve", "approve"], "pay"),
+        (fork, by_default, ["escalate", "approve"], UNREAD),
+    ] {
+        let mut family = started(&format!("{calls}\n{lines}"), CALLED);
+        for (at, word) in words.iter().enumerate() {
+            family.run(at + 1, &format!("complete a user=ann decision={word}"));
         }
+        assert_is(&family, wanted);
     }
 }
 
@@ -79,33 +87,4 @@ fn a_word_for_yes_is_approve_in_every_expression() {
         family.child("complete a user=ann decision=approved");
         assert_eq!(family.state(), "cfo", "{mapping}");
     }
-}
-
-#[test]
-fn an_outcome_does_not_outlive_its_call() {
-    let process =
-        "start s -> d\nuser d who.initiator=true -> y\nxor y -> c [= amount < 500], k default
-        call c of=child -> k\nboundary t on=c duration=PT1H -> k\nuser k who=bob -> x
-        xor x -> pay [= calledOutcome = \"approved\"], ceo default\nuser ceo who=ceo -> pay
-        job pay pays=true -> e\nend e";
-    for again in ["complete d user=ines $amount=900", "complete d user=ines; wait 3600000"] {
-        let mut family = started(process, CALLED);
-        family.caller("complete d user=ines");
-        family.child("complete a user=ann");
-        family.caller(&format!("return k user=bob to=d; {again}; complete k user=bob"));
-        assert_eq!(family.state(), "ceo", "{again}");
-    }
-}
-
-#[test]
-fn a_yes_of_the_last_run_hides_no_outcome_that_takes_the_default_line() {
-    let process = format!(
-        "start s -> c\n<callActivity id=\"c\" calledElement=\"child\">{RUNS}</callActivity>\nflow c -> x
-        xor x -> pay [= calledOutcome = \"approved\"], ceo default\nuser ceo who=ceo -> pay
-        job pay pays=true -> e\nend e"
-    );
-    let mut family = started(&process, CALLED);
-    family.child("complete a user=ann decision=escalate");
-    family.child("complete a user=ann");
-    assert!(family.state().contains("`approved` and `escalated`"), "{}", family.state());
 }
