@@ -91,7 +91,7 @@ fn terminate_end<'c>(ctx: &'c Ctx<'_>, visit: &Visit) -> Option<&'c Visit> {
     })
 }
 
-/// The same, unless the flow itself has thrown the event.
+/// What an event has ended, unless the flow itself has thrown it.
 fn interrupted<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
     ended(ctx, spot).filter(|it| !is_thrown(ctx, it))
 }
@@ -207,10 +207,10 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             && !pays(source)
             && is_inside(ctx, *node, it.element)
     };
-    let is_left = |node: &ElementIndex| !is_overruled(ctx, it, *node);
+    let still_counts = |node: &ElementIndex| !is_overruled(ctx, it, *node);
     let mut ahead = ahead(ctx, it);
     ahead.extend(it.element.filter(|node| is_owed_in_call(ctx, it, *node, is_paid)));
-    ahead.into_iter().filter(decides).filter(is_owed).filter(is_left).collect()
+    ahead.into_iter().filter(decides).filter(is_owed).filter(still_counts).collect()
 }
 
 fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
@@ -379,17 +379,17 @@ fn unapproved_since<'c>(
 /// True if an instance that a visit has called, or one below it, has come to its end without such a node.
 fn has_ended_without(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> bool {
     let read = |there: &Ctx<'_>| {
-        let (state, is_open) = (there.state(), |it| !unanswered(there, it, is_paid).is_empty());
+        let state = there.state();
         let way = way::current(there.model.definition(), state, None);
+        let lacks_answer = |it: &Interrupted<'_>| !unanswered(there, it, is_paid).is_empty();
         let is_left = |spot: &Spot| {
-            let (visit, is_unapproved) =
-                (spot.visit(state), |at| unapproved_since(there, (*spot, at), &way).is_some());
-            let end = there.element(visit.element);
-            ended(there, *spot).is_some_and(|it| {
-                !unanswered(there, &it, is_paid).is_empty() && is_unapproved(it.at)
-            }) || (end.parent.is_none()
-                && throws_of(end).contains(&Throw::Terminate)
-                && is_open(&WHOLE))
+            let visit = spot.visit(state);
+            let source = there.element(visit.element);
+            let terminates =
+                source.parent.is_none() && throws_of(source).contains(&Throw::Terminate);
+            let is_unapproved = |at| unapproved_since(there, (*spot, at), &way).is_some();
+            ended(there, *spot).is_some_and(|it| lacks_answer(&it) && is_unapproved(it.at))
+                || (terminates && lacks_answer(&WHOLE))
                 || (has_ended_without(there, visit, is_paid) && is_unapproved(visit.gave))
         };
         !called::is_rejected(there) && way.iter().any(is_left)
@@ -402,7 +402,8 @@ fn has_ended_without(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> bool {
 pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let call = Interrupted { element: Some(visit.element), region: None, at: visit.gave, ..WHOLE };
-    let found = ended(ctx, spot).or((!visit.called.is_empty()).then_some(call));
+    // Few calls end early, and the way behind each of many runs is long. A payment would ask for the most.
+    let found = ended(ctx, spot).or_else(|| has_ended_without(ctx, visit, true).then_some(call));
     let Some(found) = found else { return Vec::new() };
     let Some(since) = unapproved_since(ctx, (spot, found.at), way) else { return Vec::new() };
     let elements = || since.iter().map(|it| it.element);

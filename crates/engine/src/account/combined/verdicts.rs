@@ -223,7 +223,7 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
         let Some((index, visit)) = last else {
             let region = state.branch(own).region;
             let mut replaced = replaced_by(ctx, own);
-            replaced.retain(|it| is_around && has_a_part(ctx, *it, name) && may_pay(ctx, path));
+            replaced.retain(|it| is_around && has_a_part(ctx, *it, name) && has_payment(ctx, path));
             if !replaced.is_empty() {
                 todo.extend(replaced.into_iter().map(|it| (it, usize::MAX, false, true)));
                 continue;
@@ -309,7 +309,7 @@ fn replaced_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<LocalId> {
 }
 
 /// True if the event sub-process with which a path begins has a payment. Any other may ask how far the flow had come.
-fn may_pay(ctx: &Ctx<'_>, path: &[Visit]) -> bool {
+fn has_payment(ctx: &Ctx<'_>, path: &[Visit]) -> bool {
     let is_inside = |at| ctx.model.around(at).any(|it| it == path[0].element);
     choices::all(ctx).any(|it| is_inside(it) && calls::leads_to_payment(ctx, it))
 }
