@@ -447,11 +447,12 @@ fn not_handed_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let changed = rests::changed(state, spot.branch, opened_at, 0);
     own.retain(|name, _| {
         changed.iter().all(|it| it.name != *name)
-            && calls::rests_on(ctx, visit.element, name, false)
+            && (calls::rests_on(ctx, visit.element, name, false) || choices::is_guarded(ctx, name))
     });
     let children = visit.called.iter().copied().chain(broken_off.map(|it| it.child));
     let differing = |there: &Ctx<'_>| {
         let mut changed = changed_under_guard(there);
+        changed.extend(calls::have_chosen_people(there));
         changed.retain(|it| !(is_mapped_back && comes_back(ctx, spot, call, it)));
         let differs = |(name, value): &(&Arc<str>, &Value)| {
             let names = calls::handed(ctx.model, visit.element, name);

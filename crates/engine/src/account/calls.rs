@@ -6,6 +6,7 @@ mod results;
 mod own_values;
 mod withheld;
 mod unasked;
+mod other_people;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,10 +28,11 @@ use crate::model::Model;
 use crate::rejection::Rejection;
 use crate::rights::reserved::has_own_form;
 
+pub(super) use other_people::have_chosen_people;
 pub(crate) use own_values::{inputs, outputs};
 pub(crate) use results::{
-    computes, has_guards, has_rules, is_any_caller, is_named_by_called, is_named_by_callers, keeps,
-    leads_to_payment, records_work,
+    computes, has_guards, has_guards_below, has_rules, is_any_caller, is_named_by_called,
+    is_named_by_callers, keeps, leads_to_payment, records_work,
 };
 use results::{elements, is_any_reached};
 pub(super) use unasked::is_guarded_by_callers;

@@ -359,7 +359,8 @@ impl LeftOut {
     }
 
     /// True if a change of a variable concerns people here, or if it is guarded and the other way refuses the
-    /// request. `is_by_submit` is None if nobody knows whether the choice would differ. Then only guards count.
+    /// request or has a guard. `is_by_submit` is None if nobody knows whether the choice would differ. Then only guards
+    /// of that variable count.
     pub(super) fn is_concerned(
         &self,
         ctx: &Ctx<'_>,
@@ -368,9 +369,10 @@ impl LeftOut {
     ) -> bool {
         let made = ctx.model.made_of(name);
         let is_guarding = |at: &ElementIndex| made.iter().any(|it| concerns(ctx, *at, it, false));
+        let has_guard = || is_by_submit.is_some() && self.near.iter().any(|it| is_guard(ctx, *it));
         self.near.iter().any(|it| concerns(ctx, *it, name, is_by_submit == Some(true)))
             || self.near.iter().chain(&self.far).any(is_guarding)
-            || (self.refuses
+            || ((self.refuses || has_guard())
                 && (made.iter().any(|it| is_guarded(ctx, it))
                     || calls::is_guarded_by_callers(ctx, name)))
     }
@@ -480,6 +482,14 @@ fn has_results(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
 
 pub(crate) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> + use<> {
     (0u32..).map(ElementIndex).take(ctx.model.definition().elements.len())
+}
+
+/// True for a task that guards something, or a call of a process with such a task.
+pub(super) fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    match ctx.element(element).kind {
+        ElementKind::UserTask(_) => !rules_of(ctx, element).guarded.is_empty(),
+        _ => calls::has_guards_below(ctx, element),
+    }
 }
 
 /// True if any task of the process, or of one that it calls, guards a variable.

@@ -3,16 +3,17 @@
 //! The instance ranks them by their words alone. The file says more: which word holds the request back, and which
 //! variable stands for a decision.
 
+mod answers;
 pub(crate) mod call_words;
-pub(super) mod outcomes;
+mod outcomes;
 pub(crate) mod verdicts;
 
 use bpmn::ElementIndex;
 use expr::Value;
 
 use self::call_words::{Said, has_call, last_words};
-use super::recount::Retry;
-use super::{Entry, Point, waivers, way, weight, words};
+use super::recount::{self, Retry};
+use super::{Entry, Point, calls, waivers, way, weight, words};
 use crate::approval::{verdict, vote};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
@@ -20,6 +21,7 @@ use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::repetition;
 use crate::event::DebtKind;
+use crate::flow::route;
 use crate::instance::{DECISION, Instance, Visit};
 use crate::key::LocalId;
 use crate::{APPROVE, is_refusal};
@@ -120,8 +122,8 @@ fn joined_words(ctx: &Ctx<'_>, spot: Spot, visits: usize) -> Option<(String, Vec
 
 /// The debt of a visit whose result or lines follow one word, if that leads past somebody whom another word asks for.
 /// Nobody knows which of the two is meant.
-pub(super) fn disputed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
-    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+fn disputed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let visit = spot.visit(ctx.state());
     let joined;
     let (word, all) = match visit.done.as_deref() {
         Some(done) => {
@@ -145,9 +147,56 @@ pub(super) fn disputed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     };
     let other = all.iter().find(is_apart)?;
     let names = vec![word.to_owned(), other.1.to_owned()];
-    let retry = visit.done.is_none().then_some(Retry::Impossible);
-    (!state.is_of_earlier_version(visit) && !waivers::covers(ctx, DebtKind::Word, visit.gave))
-        .then(|| Entry { names, retry, ..Entry::new(DebtKind::Word, state, spot, visit.gave) })
+    let (said, node) = (names.join("` and `"), &ctx.element(visit.element).id);
+    let told = format!("people have said `{said}`, and these lead different ways at {node}");
+    unread(ctx, spot, names, told, visit.done.is_none().then_some(Retry::Impossible))
+}
+
+/// The debt of a visit that has not followed what was said, unless it is waived.
+fn unread(
+    ctx: &Ctx<'_>,
+    spot: Spot,
+    names: Vec<String>,
+    told: String,
+    retry: Option<Retry>,
+) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let reason = Some(told);
+    (!state.is_of_earlier_version(visit) && !waivers::covers(ctx, DebtKind::Word, visit.gave)).then(
+        || Entry { names, retry, reason, ..Entry::new(DebtKind::Word, state, spot, visit.gave) },
+    )
+}
+
+/// How a gateway takes the lines for these values, unless work has gone out since it chose.
+fn other_lines(ctx: &Ctx<'_>, spot: Spot, inputs: &Variables) -> Retry {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let has_gone_out = |it: &&Visit| it.left > 0 && calls::sends(ctx, it.element);
+    let can_go_back = recount::can_choose_again(ctx, spot)
+        && !way::since(ctx.model.definition(), state, visit).iter().any(has_gone_out);
+    let choice = route::choose(ctx, spot.branch, visit.element, inputs).ok().flatten();
+    choice.filter(|_| can_go_back).map_or(Retry::Impossible, Retry::Lines)
+}
+
+/// The debt of a visit for the words, verdicts and outcomes that have come to it.
+pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let all = [
+        disputed,
+        outcomes::passed_over,
+        outcomes::outlived,
+        answers::misread,
+        answers::forgotten,
+        answers::wants_more,
+    ];
+    all.into_iter().find_map(|it| it(ctx, spot))
+}
+
+/// The same on the way to a branch, if nobody has decided yet. Lines may still have left out a guard.
+pub(super) fn owed_without_decisions(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
+    if ctx.model.guarded().is_empty() && !ctx.model.has_calls() {
+        return Vec::new();
+    }
+    let way = way::current(ctx.model.definition(), ctx.state(), to);
+    way.into_iter().filter_map(|it| owed(ctx, it)).collect()
 }
 
 /// The visits whose results make the decision of a branch.

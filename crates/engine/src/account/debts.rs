@@ -3,8 +3,9 @@
 
 use bpmn::{Approval, ElementIndex, Mode, OnSelf, ReturnStrategy, Threshold};
 
+use super::weight::{self, Weight};
 use super::words::{self, is_approval};
-use super::{Entry, waivers};
+use super::{Entry, interrupted, waivers, way};
 use crate::RETURN;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -44,6 +45,7 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
         }
     }
     let mut people = done.vote.as_deref().and_then(|task| unapproved(rules, task, done));
+    people.take_if(|_| is_handed_on(ctx, visit, done));
     for person in lost_people(state, (spot.branch, visit.element), rules, done.revision) {
         people.get_or_insert_default().push(person.to_owned());
     }
@@ -56,6 +58,21 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
     {
         add(DebtKind::Signature, done.revision, people, Vec::new());
     }
+}
+
+/// True if the word of a deadline is no approval, because its line ends the request without the work, or leads to
+/// other people, who have approved or can't be passed.
+fn is_handed_on(ctx: &Ctx<'_>, visit: &Visit, done: &Done) -> bool {
+    let is_late = done.automatic == Some(Automatic::Deadline);
+    let Some(word) = done.decision.as_deref().filter(|_| is_late) else { return false };
+    let (definition, state) = (ctx.model.definition(), ctx.state());
+    let (later, tokens) = (way::since(definition, state, visit), way::tokens(state));
+    let decides = |node: ElementIndex| {
+        later.iter().any(|it| it.element == node && interrupted::has_approved(ctx, it))
+            || tokens.iter().any(|it| !way::can_approve(definition, it.1, Some(node)))
+    };
+    weight::of(ctx, visit.element, word) == Weight::Stops
+        || weight::asks_instead(ctx, visit.element, word).into_iter().any(decides)
 }
 
 /// The people whose places a node had lost by a revision, and without whom it passes more easily.

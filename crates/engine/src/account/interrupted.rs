@@ -166,7 +166,7 @@ fn is_inside(ctx: &Ctx<'_>, element: ElementIndex, around: Option<ElementIndex>)
 }
 
 /// True if a person other than the initiator has approved at a visit, or in a process that it has called.
-fn has_approved(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+pub(super) fn has_approved(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     let approves = |done: &Done| {
         done.automatic.is_none()
             && is_approval(done.decision.as_deref())
@@ -371,9 +371,18 @@ fn unapproved_since<'c>(
     let own = Vec::from_iter(since.clone().filter(is_own).map(|it| it.visit(state)));
     let is_paid = own.iter().any(|it| calls::leads_to_payment(ctx, it.element));
     let mut approvers = since.filter(|it| !is_paid || is_own(it));
+    let stands_in = |it: &Visit| has_approved(ctx, it) && !is_routine(ctx, spot, it.element);
     (!waivers::covers(ctx, DebtKind::Decision, at)
-        && !approvers.any(|it| has_approved(ctx, it.visit(state))))
+        && !approvers.any(|it| stands_in(it.visit(state))))
     .then_some(own)
+}
+
+/// True for a task without rules of approval that follows a visit anyway. It does not stand in for a guard.
+fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex) -> bool {
+    let from = Point::Out(behind.visit(ctx.state()).element);
+    matches!(&ctx.element(task).kind, ElementKind::UserTask(it) if it.approval.is_none())
+        && calls::has_guards(ctx)
+        && without_events(ctx, [from]).contains(&Point::In(task))
 }
 
 /// True if an instance that a visit has called, or one below it, has come to its end without such a node.

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind};
 
+use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
     elsewhere, handed_in, interrupted, locals, open_work, pays, recount, refusals, rests, tokens,
@@ -27,6 +28,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     found.extend(dropped::owed(ctx));
     found.extend(earlier_rounds::lost_guards(ctx));
     if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
+        found.extend(combined::owed_without_decisions(ctx, to));
         return found;
     }
     found.splice(..0, refusals::standing(ctx, to).into_iter().map(|it| it.entry));
@@ -35,9 +37,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     for &spot in &way {
         debts::at(ctx, spot, &mut found);
         found.extend(interrupted::owed(ctx, spot, &way));
-        found.extend(
-            combined::disputed(ctx, spot).or_else(|| combined::outcomes::passed_over(ctx, spot)),
-        );
+        found.extend(combined::owed(ctx, spot));
         found.extend(called::kept_there(ctx, spot).or_else(|| calls::withheld(ctx, spot)));
         found.extend(handed_in::overwritten(ctx, spot));
         found.extend(locals::approved_inside(ctx, spot));
@@ -193,8 +193,18 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
         let how = if is_task { "reroute" } else { "correct" };
         return format!("{how} to {node}, resolve this incident with the old value, or skip it");
     }
-    if debt.kind == DebtKind::Word && debt.retry.is_some() {
-        return format!("reroute to a task before {node}, or skip this incident");
+    match (debt.kind, &debt.retry) {
+        (DebtKind::Word, Some(Retry::Lines(choice))) => {
+            let flows = choice.flows.iter().map(|it| ctx.model.definition().flow(*it));
+            let targets = Vec::from_iter(flows.map(|it| ctx.element(it.target).id.as_str()));
+            return format!("resolve this incident to go to {}, or skip it", targets.join(" and "));
+        }
+        (DebtKind::Word, Some(_)) => {
+            return format!(
+                "reroute to a task before {node}, correct the instance to where it belongs, or skip this incident"
+            );
+        }
+        _ => {}
     }
     if !debt.can_be_asked_again(ctx) {
         let has_advice = debt.kind == DebtKind::Value && debt.retry.is_none();

@@ -97,20 +97,22 @@ pub(crate) struct Entry {
     pub(crate) names: Vec<String>,
     /// For a debt that the [`recount`] has found.
     pub(crate) retry: Option<recount::Retry>,
+    /// What is missing, if the kind does not say it.
+    reason: Option<String>,
 }
 
 impl Entry {
     fn new(kind: DebtKind, state: &Instance, spot: Spot, id: u64) -> Self {
         let element = spot.visit(state).element;
-        let (people, names, retry) = Default::default();
-        Self { kind, spot, element, id, people, names, retry }
+        let (people, names, retry, reason) = Default::default();
+        Self { kind, spot, element, id, people, names, retry, reason }
     }
 
     /// A debt of a node that the flow has not come to. It is as old as the way.
     fn without_visit(kind: DebtKind, state: &Instance, element: ElementIndex, id: u64) -> Self {
         let (branch, index) = state.way().first().copied().unwrap_or((Instance::ROOT_BRANCH, 0));
-        let (people, names, retry) = Default::default();
-        Self { kind, spot: Spot { branch, index }, element, id, people, names, retry }
+        let (people, names, retry, reason) = Default::default();
+        Self { kind, spot: Spot { branch, index }, element, id, people, names, retry, reason }
     }
 
     /// False if going back to its visit would not end it, or if nothing would wait for the answer.
@@ -125,22 +127,14 @@ impl Entry {
 
     /// What is missing, in words.
     pub(crate) fn told(&self, ctx: &Ctx<'_>) -> String {
+        if let Some(reason) = &self.reason {
+            return reason.clone();
+        }
         let node = &ctx.element(self.element).id;
         let (people, names) = (self.people.join(", "), self.names.join(", "));
         let of = if people.is_empty() { people } else { format!(" of {people}") };
         match self.kind {
             DebtKind::Refusal => format!("the refusal{of} at {node} stands"),
-            DebtKind::Word if self.names.len() > 1 => {
-                format!(
-                    "people have said `{}`, and these lead different ways at {node}",
-                    self.names.join("` and `")
-                )
-            }
-            DebtKind::Word if self.retry.is_some() => {
-                format!(
-                    "a call has ended as `{names}`, and the lines of {node} have not read that: map calledOutcome at the call"
-                )
-            }
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
             DebtKind::Value => self.value_told(ctx, node, &names),
             DebtKind::Branch => format!("a branch of {node} was not finished"),

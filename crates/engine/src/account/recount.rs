@@ -43,6 +43,13 @@ pub(crate) enum Retry {
     Impossible,
 }
 
+/// True for the visit of a gateway to which the flow can go back.
+pub(super) fn can_choose_again(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let kind = &ctx.element(spot.visit(ctx.state()).element).kind;
+    matches!(kind, ElementKind::ExclusiveGateway | ElementKind::InclusiveGateway)
+        && crate::back::way_back_to(ctx.state(), spot) == Some(spot)
+}
+
 /// Why a variable would have another value.
 #[derive(Debug, Clone, Default)]
 struct Cause {

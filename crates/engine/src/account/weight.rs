@@ -67,11 +67,26 @@ fn spares(ctx: &Ctx<'_>, said: [(ElementIndex, &str); 2]) -> bool {
 }
 
 /// Reads the caller, with its call.
-fn at_call<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>, ElementIndex) -> T) -> Option<T> {
+pub(super) fn at_call<T>(
+    ctx: &Ctx<'_>,
+    read: impl FnOnce(&Ctx<'_>, ElementIndex) -> T,
+) -> Option<T> {
     let parent = ctx.state().parent()?;
     called::inside(ctx, parent.instance, |caller| {
         Some(read(caller, caller.state().activity(parent.call)?.element))
     })?
+}
+
+/// True if the lines behind a node lead a word where they lead an approval.
+pub(super) fn goes_as_approval(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {
+    by_ways(ctx, node, word, false) == Weight::Plain
+}
+
+/// The people to whom only this word leads, and not an approval.
+pub(super) fn asks_instead(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> Vec<ElementIndex> {
+    let [own, approved] = [word, APPROVE].map(|it| Way::of(ctx, node, it));
+    let others = own.elements.difference(&approved.elements).copied();
+    others.filter(|it| is_decision(ctx.element(*it))).collect()
 }
 
 pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, word: &str) -> bool {

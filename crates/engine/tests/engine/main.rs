@@ -57,6 +57,7 @@ mod data_objects;
 mod endings;
 mod graph;
 mod call_outcomes;
+mod unread_answers;
 mod calls_out;
 mod reach;
 mod lines;

@@ -99,6 +99,12 @@ pub(crate) fn has_guards(ctx: &Ctx<'_>) -> bool {
     has_own(ctx) || is_any_caller(ctx, &has_own)
 }
 
+/// True if a task guards something in the process that an element calls, or in one that this calls.
+pub(crate) fn has_guards_below(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    called_at(ctx, ctx.model, element)
+        .is_some_and(|it| is_any_from(ctx, &it, &|it| !it.guarded().is_empty()))
+}
+
 /// True if a process has rules, or one that it calls.
 pub(crate) fn has_rules(ctx: &Ctx<'_>, model: &Model) -> bool {
     is_any_from(ctx, model, &|it| !it.definition().rules.is_empty())

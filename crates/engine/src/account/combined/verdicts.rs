@@ -20,7 +20,7 @@ use crate::element::event_sub_process;
 use crate::element::handler::{self, Phase};
 use crate::instance::{Holder, Instance, Transition, Visit};
 use crate::key::LocalId;
-use crate::{REJECT, is_refusal, model};
+use crate::{APPROVE, REJECT, is_refusal, model};
 
 /// What one task has made of a variable.
 struct Say {
@@ -103,6 +103,32 @@ pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> 
         _ => is_of_other_item() || (!say.is_yes() && is_overwritten()),
     };
     counts.then_some(say.value)
+}
+
+/// The values that an approval and a refusal would give a variable, if one of these visits was to set it.
+pub(super) fn of_unanswered(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> Vec<[Value; 2]> {
+    if !visits.iter().any(|it| is_owed(ctx, it, name) || !says_at(ctx, it, name).is_empty()) {
+        return Vec::new();
+    }
+    let values =
+        |it: &Element| Some([verdict::variable(it, APPROVE)?.1, verdict::variable(it, REJECT)?.1]);
+    let own = choices::all(ctx).filter(|it| binds(ctx, *it, name));
+    let mut found = Vec::from_iter(own.filter_map(|it| values(ctx.element(it))));
+    let called = ctx.state().account().all_called().filter_map(|it| ctx.library.model(it.1));
+    for model in called.filter(|_| !ctx.model.verdicts().contains(name)) {
+        found.extend(model.definition().elements.iter().filter_map(values));
+    }
+    found
+}
+
+/// The value of the last answer at these visits, if that is a refusal, and the variable was to be set again since.
+pub(super) fn last_refusal(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> Option<Value> {
+    let says = visits.iter().flat_map(|it| says_at(ctx, it, name));
+    let last = says.filter(|it| it.rank != Rank::Undecided).max_by_key(|it| (it.at, it.rank))?;
+    let mut since = visits.iter().filter(|it| it.gave > last.at);
+    (matches!(last.rank, Rank::Refusal(..))
+        && since.any(|it| is_owed(ctx, it, name) || !says_at(ctx, it, name).is_empty()))
+    .then_some(last.value)
 }
 
 /// True if a branch has come back to lines that have read a variable, and no task has set it since.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, FlowIndex, Text};
 use expr::Value;
 
-use super::{Cause, Names, Recount, Retry, began_at, is_over};
+use super::{Cause, Names, Recount, Retry, began_at, can_choose_again, is_over};
 use crate::account::choices::{self, LeftOut};
 use crate::account::way::is_decision;
 use crate::account::{Entry, Point, calls, can_approve, can_reach, has_effect, waivers};
@@ -261,16 +261,12 @@ impl Recount<'_, '_> {
         left_out: &[ElementIndex],
     ) -> Option<Retry> {
         let (ctx, gateway) = (self.ctx, spot.visit(self.ctx.state()).element);
-        let is_gateway = matches!(
-            ctx.element(gateway).kind,
-            ElementKind::ExclusiveGateway | ElementKind::InclusiveGateway
-        );
         let has_gone_out =
             |it: &ElementIndex| ctx.state().visits(*it) > 0 && calls::sends(ctx, *it);
         // A line back is drawn to do things again.
         let goes_on = |it: &Point| can_approve(ctx.model.definition(), *it, Some(gateway));
         let repeats = self.targets(&other).iter().any(goes_on) && left_out.iter().any(has_gone_out);
-        if !is_gateway || !self.can_go_back_to(spot) || repeats {
+        if !can_choose_again(ctx, spot) || repeats {
             return None;
         }
         let choice = route::choose(ctx, spot.branch, gateway, values).ok().flatten();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, OnSelf, RequestRule, RuleKind};
+use bpmn::{ElementIndex, Mode, OnSelf, RequestRule, RuleKind};
 use expr::Value;
 
 use super::force::{Binding, Force};
@@ -270,11 +270,13 @@ impl Case<'_> {
             Payer::Nobody | Payer::Listeners(_) => {}
             Payer::People(people) => payers.extend(people.iter().map(String::as_str)),
             Payer::HolderOf(task) => {
-                for (_, item) in self.ctx.state().task(task).iter().flat_map(|it| it.open_items()) {
-                    let holders = self.holders(item);
-                    payers.extend(
-                        holders.iter().all(has_approved).then_some(holders).into_iter().flatten(),
-                    );
+                let task = self.ctx.state().task(task);
+                let items = task.iter().flat_map(|it| it.open_items());
+                let all = items.map(|it| self.holders(it.1));
+                let (barred, free): (Vec<_>, Vec<_>) =
+                    all.partition(|it| !it.is_empty() && it.iter().all(has_approved));
+                if free.is_empty() || rules_of(self.ctx, self.gate.element).mode != Mode::Any {
+                    payers.extend(barred.into_iter().flatten());
                 }
             }
         }

@@ -1,0 +1,252 @@
+//! No guard is left out for the way in which an answer has come, and no approver for a changed copy.
+
+use crate::one_account::Family;
+
+const ASKS: &str = "start s -> a\nuser a who=tom +guarded=amount -> e\nend e outcome=approved";
+const PAYS: &str = "user cfo who=cfo +guarded=amount -> pay\njob pay pays=true -> e
+    end e outcome=paid\nend no outcome=no rejected";
+const VERDICT: &str = "<userTask id=\"a\" quorate:assignee=\"tom\"><extensionElements>\
+    <quorate:approval onReject=\"line\"/><quorate:verdict variable=\"ok\"/></extensionElements></userTask>";
+const LATER: &str = "wait 3700000";
+
+fn started(process: &str, called: &str) -> Family {
+    let mut family = Family::of(process, called);
+    family.members[0].may_stop = true;
+    family.caller("start by=ines $amount=100 $owner=\"ann\"");
+    family
+}
+
+/// The request has stopped for this reason, and goes on to there once the incident is resolved.
+#[track_caller]
+fn assert_stops(family: &mut Family, reason: &str, then: &str) {
+    assert!(family.state().contains(reason), "{}", family.state());
+    let incident = family.incident();
+    family.caller(&format!("mend #{incident} user=root groups=admin reason=so"));
+    assert_eq!(family.state(), then);
+}
+
+fn call(mapping: &str, more: &str) -> String {
+    format!(
+        "<callActivity id=\"c\" calledElement=\"child\"><extensionElements>\
+         <flowable:in source=\"amount\" target=\"amount\"/>{mapping}</extensionElements>{more}</callActivity>"
+    )
+}
+
+#[test]
+fn another_word_for_yes_leaves_out_no_guard() {
+    for read in ["decision", "decisions.a"] {
+        let process = |limit: u32| {
+            format!(
+                "start s -> a\nuser a who=tom -> x
+                xor x -> cfo [= {read} = \"approved\" and amount > {limit}], pay default\n{PAYS}"
+            )
+        };
+        for word in ["", "decision=approve", "decision=同意"] {
+            let mut family = started(&process(10), ASKS);
+            family.caller(&format!("complete a user=tom {word}"));
+            assert_stops(&mut family, "they ask for another word for yes", "cfo");
+            family.caller("complete cfo user=cfo");
+            assert_eq!(family.state(), "pay");
+
+            let mut family = started(&process(1000), ASKS);
+            family.caller(&format!("complete a user=tom {word}"));
+            assert_eq!(family.state(), "pay");
+        }
+    }
+}
+
+#[test]
+fn lines_that_name_both_words_tell_them_apart() {
+    let lines = "xor x -> cfo [= decision = \"sign\"], pay [= decision = \"approve\"], no default";
+    let mut family = started(&format!("start s -> a\nuser a who=tom -> x\n{lines}\n{PAYS}"), ASKS);
+    family.caller("complete a user=tom decision=approve");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_status_is_no_word_of_a_decision() {
+    let lines = "xor x -> cfo [= status = \"signed\"], pay default";
+    let mut family = started(&format!("start s -> a\nuser a who=tom -> x\n{lines}\n{PAYS}"), ASKS);
+    family.caller("complete a user=tom $status=\"done\"");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_word_that_goes_through_a_call_leaves_out_no_guard() {
+    let out = call("<flowable:out source=\"decision\" target=\"said\"/>", "");
+    let lines = "xor x -> cfo [= said = \"approve\"], pay default";
+    let mut family = started(&format!("start s -> c\n{out}\nflow c -> x\n{lines}\n{PAYS}"), ASKS);
+    family.child("complete a user=tom");
+    assert_stops(&mut family, "only because said has no answer", "cfo");
+
+    let caller = "start s -> a\nuser a who=tom -> c\nflow c -> e\nend e
+        <callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\"/><zeebe:ioMapping>\
+        <zeebe:input source=\"= decision\" target=\"said\"/></zeebe:ioMapping></extensionElements></callActivity>";
+    let mut family = started(caller, &format!("start s -> x\n{lines}\n{PAYS}"));
+    family.caller("complete a user=tom decision=approved");
+    let incident = family.members[1].instance.incidents().values().next().unwrap();
+    assert!(incident.message.contains("another word for yes than `approved`"), "{incident:?}");
+}
+
+#[test]
+fn a_missing_answer_leaves_out_no_guard() {
+    for yes in ["ok = true", "decision = \"approve\"", "decisions.a = \"approve\""] {
+        let process = |rest: &str| {
+            format!(
+                "start s -> a\n{VERDICT}\nflow a -> x\nboundary t on=a duration=PT1H -> x
+                xor x -> cfo [= {yes}], {rest}\n{PAYS}"
+            )
+        };
+        let mut family = started(&process("pay default"), ASKS);
+        family.caller(LATER);
+        assert_stops(&mut family, "has no answer", "cfo");
+
+        // The file may draw a line for that, or have somebody stand in.
+        let mut family = started(&process(&format!("pay [= not({yes})]")), ASKS);
+        family.caller(LATER);
+        assert_eq!(family.state(), "pay");
+        let mut family = started(&process("d default\nuser d who=dep -> pay"), ASKS);
+        family.caller(&format!("{LATER}; complete d user=dep"));
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+#[test]
+fn a_round_without_an_answer_does_not_wipe_out_a_refusal() {
+    let again = "<standardLoopCharacteristics loopMaximum=\"2\">\
+        <loopCondition>= ok != true</loopCondition></standardLoopCharacteristics>";
+    let call = call("<flowable:out source=\"ok\" target=\"ok\"/>", again);
+    let process = format!(
+        "start s -> c\n{call}\nflow c -> x\nxor x -> no [= ok = false], cfo [= amount > 1000], pay default\n{PAYS}"
+    );
+    let called =
+        format!("start s -> a\n{VERDICT}\nflow a -> e\nboundary t on=a duration=PT1H -> e\nend e");
+    let mut family = started(&process, &called);
+    family.child("complete a user=tom decision=reject");
+    family.child(LATER);
+    assert_stops(&mut family, "ok has had no answer since a refusal", "rejected no");
+
+    let mut family = started(&process, &called);
+    family.child("complete a user=tom decision=reject");
+    family.child("complete a user=tom");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_loop_at_its_maximum_does_not_take_rework_for_an_approval() {
+    let process = "start s -> a\n<userTask id=\"a\" quorate:assignee=\"tom\"><extensionElements>\
+        <quorate:approval words=\"rework\"/></extensionElements><standardLoopCharacteristics loopMaximum=\"2\">\
+        <loopCondition>= decision = \"rework\"</loopCondition></standardLoopCharacteristics></userTask>
+        flow a -> pay\njob pay pays=true -> e\nend e";
+    let rework = "complete a user=tom decision=rework";
+    let mut family = started(process, ASKS);
+    family.caller(&format!("{rework}; {rework}"));
+    assert_stops(&mut family, "a has reached its maximum", "a");
+    family.caller(&format!("{rework}; complete a user=tom"));
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn the_outcome_of_an_undone_call_does_not_speak_for_one_that_is_broken_off() {
+    let process = format!(
+        "start s -> c\n{}\nflow c -> x\nboundary t on=c duration=PT1H -> x
+        xor x -> b [= calledOutcome = \"approved\"], no default\nuser b who=bob -> pay
+        job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
+        call("", "")
+    );
+    let mut family = started(&process, ASKS);
+    family.child("complete a user=tom");
+    family.caller("return b user=bob to=initiator; complete s user=ines $amount=900");
+    family.caller(&format!("{LATER}; complete b user=bob"));
+    assert_stops(&mut family, "the outcome of an earlier call", "rejected no");
+}
+
+#[test]
+fn a_value_that_another_task_guards_chooses_the_guard_anew() {
+    let by_lines = "start s -> x\nxor x -> a [= owner = \"ann\"], b default
+        user a who=ann +guarded=amount -> f\nuser b who=ben +guarded=amount -> f";
+    let by_name = "start s -> a\nuser a who.users==owner +guarded=amount -> f";
+    for (owners, asked) in [(by_lines, "b"), (by_name, "a")] {
+        for (guarded, wanted) in [("owner", asked), ("amount", "pay")] {
+            let rest =
+                format!("user f who=fay +guarded={guarded} -> pay\njob pay pays=true -> e\nend e");
+            let mut family = started(&format!("{owners}\n{rest}"), ASKS);
+            family.caller("complete a user=ann; complete f user=fay $owner=\"ben\"");
+            assert_eq!(family.state(), wanted);
+            if wanted == asked {
+                family.caller(&format!("complete {asked} user=ben"));
+                assert!(["f", "pay"].contains(&family.state().as_str()), "{}", family.state());
+            }
+        }
+    }
+}
+
+#[test]
+fn a_copy_that_stays_in_a_call_chooses_no_other_approver() {
+    let process = format!(
+        "start s -> g\nuser g who=boss +guarded=owner -> c\n{}\nflow c -> pay\njob pay pays=true -> e\nend e",
+        call("<flowable:in source=\"owner\" target=\"owner\"/>", "")
+    );
+    let by_name = "user k assignee=clerk -> a\nuser a who.users==owner -> e";
+    let by_lines = "user k assignee=clerk -> x\nxor x -> b [= owner = \"ann\"], a default
+        user b who=ann +guarded=amount -> e\nuser a who=ben -> e";
+    for tasks in [by_name, by_lines] {
+        let mut family = started(&process, &format!("start s -> k\n{tasks}\nend e"));
+        family.caller("complete g user=boss");
+        family.child("complete k user=clerk $owner=\"ben\"; complete a user=ben");
+        assert_stops(&mut family, "owner was approved with another value", "c");
+    }
+    let mut family = started(&process, &format!("start s -> k\n{by_name}\nend e"));
+    family.caller("complete g user=boss");
+    family.child("complete k user=clerk; complete a user=ann $owner=\"ben\"");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_deadline_that_leads_to_other_people_owes_nobody_whose_turn_had_not_come() {
+    let process = |limit: u32| {
+        format!(
+            "start s -> a\nuser a who=fay,fred +mode=all +order=sequential deadline=PT1H/line/late -> x
+            xor x -> y [= decision = \"late\"], pay default\njob m -> cfo
+            xor y -> m [= amount > {limit}], pay default\n{PAYS}"
+        )
+    };
+    let mut family = started(&process(10), ASKS);
+    family.caller(&format!("{LATER}; complete-job m; complete cfo user=cfo"));
+    assert_eq!(family.state(), "pay");
+
+    let mut family = started(&process(1000), ASKS);
+    family.caller(LATER);
+    assert!(family.state().contains("a lacks the approval of fred"), "{}", family.state());
+}
+
+#[test]
+fn a_routine_task_does_not_stand_in_for_a_guard_that_an_early_end_cuts_off() {
+    for (post, wanted) in [("assignee=dan", "g lacks the approval"), ("who=dan", "pay")] {
+        let process = format!(
+            "start s -> p\nsub p -> post {{\nstart ps -> f\nand f -> g, side
+            user g who=cfo +guarded=amount -> h\nuser h assignee=clerk -> pe\nend pe
+            user side assignee=bob -> early\nend early terminate\n}}
+            user post {post} -> pay\njob pay pays=true -> e\nend e"
+        );
+        let mut family = started(&process, ASKS);
+        family.caller(
+            "complete g user=cfo; complete side user=bob $amount=900; complete post user=dan",
+        );
+        assert!(family.state().contains(wanted), "{}", family.state());
+    }
+}
+
+#[test]
+fn a_paying_task_has_no_incident_while_somebody_may_pay() {
+    for (mode, incidents) in [("any", 0), ("all", 1)] {
+        let process = format!(
+            "rule id=np kind=approver_does_not_pay\nstart s -> a\nuser a who=fay -> p
+            user p who=fay,fred +mode={mode} pays=true -> e\nend e"
+        );
+        let mut family = started(&process, ASKS);
+        family.caller("complete a user=fay");
+        assert_eq!(family.members[0].instance.incidents().len(), incidents);
+        assert!(family.caller("complete p user=fay").starts_with('!'));
+    }
+}
