@@ -359,8 +359,7 @@ impl LeftOut {
     }
 
     /// True if a change of a variable concerns people here, or if it is guarded and the other way refuses the
-    /// request or has a guard. `is_by_submit` is None if nobody knows whether the choice would differ. Then only guards
-    /// of that variable count.
+    /// request. `is_by_submit` is None if nobody knows whether the choice would differ. Then only guards count.
     pub(super) fn is_concerned(
         &self,
         ctx: &Ctx<'_>,
@@ -369,10 +368,9 @@ impl LeftOut {
     ) -> bool {
         let made = ctx.model.made_of(name);
         let is_guarding = |at: &ElementIndex| made.iter().any(|it| concerns(ctx, *at, it, false));
-        let has_guard = || is_by_submit.is_some() && self.near.iter().any(|it| is_guard(ctx, *it));
         self.near.iter().any(|it| concerns(ctx, *it, name, is_by_submit == Some(true)))
             || self.near.iter().chain(&self.far).any(is_guarding)
-            || ((self.refuses || has_guard())
+            || (self.refuses
                 && (made.iter().any(|it| is_guarded(ctx, it))
                     || calls::is_guarded_by_callers(ctx, name)))
     }
@@ -485,11 +483,35 @@ pub(crate) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> + use<> {
 }
 
 /// True for a task that guards something, or a call of a process with such a task.
-pub(super) fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     match ctx.element(element).kind {
         ElementKind::UserTask(_) => !rules_of(ctx, element).guarded.is_empty(),
         _ => calls::has_guards_below(ctx, element),
     }
+}
+
+/// The guards to which lines lead with other values, and that the flow has left out. Exclusive gateways on that way
+/// choose with the same values.
+pub(super) fn guards_for(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    visit: &Visit,
+    values: &Variables,
+) -> Vec<ElementIndex> {
+    let chosen = |at| Some(route::choose(ctx, branch, at, values).ok()??.flows);
+    let (mut flows, mut seen) = (chosen(visit.element).unwrap_or_default(), BTreeSet::new());
+    flows.retain(|flow| choice_of(visit).is_some_and(|it| !it.flows.contains(flow)));
+    while let [flow] = flows[..]
+        && let next = ctx.model.definition().flow(flow).target
+        && matches!(ctx.element(next).kind, ElementKind::ExclusiveGateway)
+        && seen.insert(next)
+        && let Some(further) = chosen(next)
+    {
+        flows = further;
+    }
+    let mut found = LeftOut::by_lines(ctx, visit, &flows).near;
+    found.retain(|it| is_guard(ctx, *it));
+    found
 }
 
 /// True if any task of the process, or of one that it calls, guards a variable.

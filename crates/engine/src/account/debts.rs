@@ -3,9 +3,8 @@
 
 use bpmn::{Approval, ElementIndex, Mode, OnSelf, ReturnStrategy, Threshold};
 
-use super::weight::{self, Weight};
 use super::words::{self, is_approval};
-use super::{Entry, interrupted, waivers, way};
+use super::{Entry, interrupted, waivers, way, weight};
 use crate::RETURN;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -60,19 +59,16 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
     }
 }
 
-/// True if the word of a deadline is no approval, because its line ends the request without the work, or leads to
-/// other people, who have approved or can't be passed.
+/// True if the word of a deadline has led to approvers whom an approval would not ask, and they have approved.
 fn is_handed_on(ctx: &Ctx<'_>, visit: &Visit, done: &Done) -> bool {
     let is_late = done.automatic == Some(Automatic::Deadline);
     let Some(word) = done.decision.as_deref().filter(|_| is_late) else { return false };
-    let (definition, state) = (ctx.model.definition(), ctx.state());
-    let (later, tokens) = (way::since(definition, state, visit), way::tokens(state));
-    let decides = |node: ElementIndex| {
-        later.iter().any(|it| it.element == node && interrupted::has_approved(ctx, it))
-            || tokens.iter().any(|it| !way::can_approve(definition, it.1, Some(node)))
-    };
-    weight::of(ctx, visit.element, word) == Weight::Stops
-        || weight::asks_instead(ctx, visit.element, word).into_iter().any(decides)
+    let others = weight::asks_instead(ctx, visit.element, word);
+    way::since(ctx.model.definition(), ctx.state(), visit).iter().any(|it| {
+        others.contains(&it.element)
+            && !way::is_plain_task(ctx.element(it.element))
+            && interrupted::has_approved(ctx, it)
+    })
 }
 
 /// The people whose places a node had lost by a revision, and without whom it passes more easily.

@@ -380,7 +380,7 @@ fn unapproved_since<'c>(
 /// True for a task without rules of approval that follows a visit anyway. It does not stand in for a guard.
 fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex) -> bool {
     let from = Point::Out(behind.visit(ctx.state()).element);
-    matches!(&ctx.element(task).kind, ElementKind::UserTask(it) if it.approval.is_none())
+    way::is_plain_task(ctx.element(task))
         && calls::has_guards(ctx)
         && without_events(ctx, [from]).contains(&Point::In(task))
 }

@@ -140,11 +140,7 @@ pub(crate) fn of_choice(
     since: u64,
     was_skipped: bool,
 ) -> Vec<Arc<str>> {
-    let counts = |it: &Changed| {
-        it.is_by_submit
-            || guards_source_of(ctx, node, &it.name)
-            || (choices::is_guard(ctx, node) && choices::is_guarded(ctx, &it.name))
-    };
+    let counts = |it: &Changed| it.is_by_submit || guards_source_of(ctx, node, &it.name);
     of_choice_among(ctx, branch, node, since, was_skipped, &counts)
 }
 

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, Expression, FlowIndex};
+use expr::Value;
 
 use super::way::is_decision;
 use super::{Point, can_approve};
@@ -19,6 +20,10 @@ use crate::flow::route;
 use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES, Visit};
 use crate::model::Role;
 use crate::model::readers::Reader;
+use crate::{APPROVE, REJECT, is_refusal};
+
+/// Lines are tried with this many combinations of the other results that they read.
+const CASES_MAX: usize = 256;
 
 /// The variables that were computed from one refusal, and not changed since. A verdict variable is kept after a change,
 /// because it gets the refusal back behind a join or in its own run.
@@ -28,7 +33,7 @@ pub(super) struct Trail(BTreeMap<Arc<str>, Computed>);
 struct Computed {
     since: u64,
     /// Its value after the refusal, then after each other result. Empty if they are not known.
-    values: Vec<expr::Value>,
+    values: Vec<Value>,
     has_changed: bool,
 }
 
@@ -111,18 +116,81 @@ impl Trail {
         if read.iter().any(|it| it.1.values.is_empty()) {
             return !takes_default_on(ctx, visit.element, choice, node);
         }
-        let is_known = |name: &Arc<str>| match self.0.get(name) {
-            Some(it) => it.values.first() == choice.inputs.get(name),
-            None => !is_result(ctx, name),
+        let is_other = |name: &&Arc<str>| match self.0.get(*name) {
+            Some(it) => it.values.first() != choice.inputs.get(*name),
+            None => is_result(ctx, name),
         };
-        let chooses_otherwise = |at: usize| {
-            let mut inputs = choice.inputs.clone();
-            inputs.extend(read.iter().map(|(name, it)| ((*name).clone(), it.values[at].clone())));
-            let chosen = route::choose(ctx, spot.branch, visit.element, &inputs).ok().flatten();
-            chosen.is_none_or(|it| it.flows != choice.flows)
+        let others = Vec::from_iter(choice.inputs.keys().filter(is_other));
+        let Some(cases) = cases(ctx, spot, choice, &others) else { return true };
+        let chosen = |inputs: &Variables| {
+            route::choose(ctx, spot.branch, visit.element, inputs).ok().flatten().map(|it| it.flows)
         };
-        !choice.inputs.keys().all(is_known)
-            || is_told_apart(ctx, visit, (1..read[0].1.values.len()).map(chooses_otherwise))
+        cases.into_iter().enumerate().any(|(number, (inputs, lifts))| {
+            let refused = if number == 0 { Some(choice.flows.clone()) } else { chosen(&inputs) };
+            let chooses_otherwise = |at: usize| {
+                let mut inputs = inputs.clone();
+                inputs
+                    .extend(read.iter().map(|(name, it)| ((*name).clone(), it.values[at].clone())));
+                chosen(&inputs) != refused
+            };
+            (!lifts || refused.as_ref() == Some(&choice.flows))
+                && is_told_apart(ctx, visit, (1..read[0].1.values.len()).map(chooses_otherwise))
+        })
+    }
+}
+
+/// What lines have read, and then the same with each other combination of the results in some variables. True for
+/// one that takes a refusal away. None if the engine does not know which values those can have.
+fn cases(
+    ctx: &Ctx<'_>,
+    spot: Spot,
+    choice: &Decision,
+    results: &[&Arc<str>],
+) -> Option<Vec<(Variables, bool)>> {
+    let mut found = vec![(choice.inputs.clone(), false)];
+    for name in results {
+        let others = other_values(ctx, spot, name, &choice.inputs[*name])?;
+        let more = found.iter().flat_map(|(inputs, lifted)| {
+            others.iter().map(move |(value, lifts)| {
+                let mut inputs = inputs.clone();
+                inputs.insert((*name).clone(), value.clone());
+                (inputs, *lifted || *lifts)
+            })
+        });
+        let more = Vec::from_iter(more.take(CASES_MAX.saturating_sub(found.len())));
+        found.extend(more);
+    }
+    Some(found)
+}
+
+/// The values that a result would have after other decisions, each with true if it takes a refusal away.
+fn other_values(ctx: &Ctx<'_>, spot: Spot, name: &str, read: &Value) -> Option<Vec<(Value, bool)>> {
+    let turned = |word: &Value| match is_refusal(&word.to_text()) {
+        true => (Value::from(APPROVE), true),
+        false => (Value::from(REJECT), false),
+    };
+    if let (DECISIONS, Value::Context(all)) = (name, read) {
+        let each = all.iter().filter(|it| *it.1 != Value::Null).map(|(node, word)| {
+            let (mut all, (word, lifts)) = (all.as_ref().clone(), turned(word));
+            all.insert(node.clone(), word);
+            (Value::Context(all.into()), lifts)
+        });
+        return Some(each.collect());
+    }
+    if name == DECISION {
+        return Some(vec![turned(read)]);
+    }
+    let of_word = |source: &Expression, word: &str| {
+        let said = Variables::from([(DECISION.into(), word.into())]);
+        let is_alone = ctx.model.read_by(source).all(|it| &**it == DECISION);
+        evaluate::value_with(ctx, spot.branch, source, &said).ok().filter(|_| is_alone)
+    };
+    let source = ctx.model.computing(name).next().map(|it| &it.expression);
+    match (source.and_then(|it| of_word(it, REJECT).zip(of_word(it, APPROVE))), read) {
+        (Some((refusal, approval)), _) if refusal == *read => Some(vec![(approval, true)]),
+        (Some((refusal, _)), _) => Some(vec![(refusal, false)]),
+        (None, Value::Bool(flag)) => Some(vec![(Value::Bool(!flag), false)]),
+        (None, _) => None,
     }
 }
 

@@ -396,6 +396,11 @@ pub(super) fn is_decision(element: &bpmn::Element) -> bool {
     matches!(element.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
 }
 
+/// True for a task of people that has no rules of approval.
+pub(super) fn is_plain_task(element: &bpmn::Element) -> bool {
+    matches!(&element.kind, ElementKind::UserTask(it) if it.approval.is_none())
+}
+
 /// True for an element whose work goes out, or at which a person pays.
 pub(crate) fn has_effect(element: &bpmn::Element) -> bool {
     goes_out(&element.kind) || pays(element)

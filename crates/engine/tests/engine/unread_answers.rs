@@ -162,26 +162,6 @@ fn the_outcome_of_an_undone_call_does_not_speak_for_one_that_is_broken_off() {
 }
 
 #[test]
-fn a_value_that_another_task_guards_chooses_the_guard_anew() {
-    let by_lines = "start s -> x\nxor x -> a [= owner = \"ann\"], b default
-        user a who=ann +guarded=amount -> f\nuser b who=ben +guarded=amount -> f";
-    let by_name = "start s -> a\nuser a who.users==owner +guarded=amount -> f";
-    for (owners, asked) in [(by_lines, "b"), (by_name, "a")] {
-        for (guarded, wanted) in [("owner", asked), ("amount", "pay")] {
-            let rest =
-                format!("user f who=fay +guarded={guarded} -> pay\njob pay pays=true -> e\nend e");
-            let mut family = started(&format!("{owners}\n{rest}"), ASKS);
-            family.caller("complete a user=ann; complete f user=fay $owner=\"ben\"");
-            assert_eq!(family.state(), wanted);
-            if wanted == asked {
-                family.caller(&format!("complete {asked} user=ben"));
-                assert!(["f", "pay"].contains(&family.state().as_str()), "{}", family.state());
-            }
-        }
-    }
-}
-
-#[test]
 fn a_copy_that_stays_in_a_call_chooses_no_other_approver() {
     let process = format!(
         "start s -> g\nuser g who=boss +guarded=owner -> c\n{}\nflow c -> pay\njob pay pays=true -> e\nend e",
@@ -207,12 +187,12 @@ fn a_deadline_that_leads_to_other_people_owes_nobody_whose_turn_had_not_come() {
     let process = |limit: u32| {
         format!(
             "start s -> a\nuser a who=fay,fred +mode=all +order=sequential deadline=PT1H/line/late -> x
-            xor x -> y [= decision = \"late\"], pay default\njob m -> cfo
-            xor y -> m [= amount > {limit}], pay default\n{PAYS}"
+            xor x -> y [= decision = \"late\"], pay default
+            xor y -> cfo [= amount > {limit}], pay default\n{PAYS}"
         )
     };
     let mut family = started(&process(10), ASKS);
-    family.caller(&format!("{LATER}; complete-job m; complete cfo user=cfo"));
+    family.caller(&format!("{LATER}; complete cfo user=cfo"));
     assert_eq!(family.state(), "pay");
 
     let mut family = started(&process(1000), ASKS);
@@ -248,5 +228,80 @@ fn a_paying_task_has_no_incident_while_somebody_may_pay() {
         family.caller("complete a user=fay");
         assert_eq!(family.members[0].instance.incidents().len(), incidents);
         assert!(family.caller("complete p user=fay").starts_with('!'));
+    }
+}
+
+/// A task whose decision is in `{id}Ok`.
+fn bound(id: &str) -> String {
+    format!(
+        "<userTask id=\"{id}\" quorate:assignee=\"{id}\"><extensionElements>\
+         <quorate:verdict variable=\"{id}Ok\"/></extensionElements></userTask>"
+    )
+}
+
+#[test]
+fn a_second_verdict_does_not_make_lines_read_a_refusal() {
+    let (law, boss) = (bound("law"), bound("boss"));
+    for (condition, wanted) in [
+        ("bossOk and (amount <= 1000 or lawOk)", "rejected law"),
+        ("decision = \"approve\" and (amount <= 1000 or lawOk)", "rejected law"),
+        ("decisions.boss = \"approve\" and (amount <= 1000 or lawOk)", "rejected law"),
+        ("bossOk and lawOk", "rejected no"),
+        ("bossOk or lawOk", "pay"),
+    ] {
+        let process = format!(
+            "start s -> law\n{law}\nflow law -> boss\n{boss}\nflow boss -> x
+            xor x -> pay [= {condition}], cfo [= amount > 9000], no default\n{PAYS}"
+        );
+        let mut family = started(&process, ASKS);
+        family.caller("complete law user=law decision=reject; complete boss user=boss");
+        assert_eq!(family.state(), wanted, "{condition}");
+    }
+}
+
+#[test]
+fn a_task_that_times_out_in_a_second_round_keeps_no_approval_of_the_first() {
+    let (law, boss) = (bound("law"), bound("boss"));
+    let in_call = format!(
+        "start s -> boss\n{boss}\nflow boss -> e\nboundary t on=boss duration=PT1H -> e\nend e"
+    );
+    let own = format!("{boss}\nflow boss -> x\nboundary t on=boss duration=PT1H -> x");
+    let call = "<callActivity id=\"boss\"><extensionElements><zeebe:calledElement processId=\"child\" \
+        propagateAllChildVariables=\"true\"/></extensionElements></callActivity>\nflow boss -> x";
+    for first in [own.as_str(), call] {
+        let process = format!(
+            "start s -> boss\n{first}\nxor x -> law [= bossOk = true], no default\n{law}\nflow law -> y
+            xor y -> cfo [= lawOk], boss default\n{PAYS}"
+        );
+        let mut family = started(&process, &in_call);
+        family.child("complete boss user=boss");
+        family.caller("complete law user=law decision=reject");
+        family.child(LATER);
+        assert_eq!(family.state(), "rejected no");
+    }
+}
+
+#[test]
+fn honest_requests_meet_none_of_these_stops() {
+    let yes = "[= decision = \"approved\"], pay default";
+    for (process, acts) in [
+        // Both words are offered.
+        (
+            format!("user a who=tom +words=approve,approved -> x\nxor x -> cfo {yes}"),
+            "complete a user=tom",
+        ),
+        // The other line would spare the guard too.
+        (
+            format!(
+                "user a who=tom -> x\nxor x -> y {yes}\nxor y -> cfo [= amount > 1000], pay default"
+            ),
+            "complete a user=tom",
+        ),
+        // Nobody was asked.
+        (format!("user a who=tom +autoSkip==amount=100 -> x\nxor x -> cfo {yes}"), "wait 1"),
+    ] {
+        let mut family = started(&format!("start s -> a\n{process}\n{PAYS}"), ASKS);
+        family.caller(acts);
+        assert_eq!(family.state(), "pay", "{process}");
     }
 }

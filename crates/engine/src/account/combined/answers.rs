@@ -9,9 +9,8 @@ use expr::Value;
 
 use super::call_words::last_words;
 use super::{other_lines, unread, verdicts};
-use crate::account::choices::{self, LeftOut};
 use crate::account::{
-    Entry, Point, called, calls, can_reach, has_effect, interrupted, way, weight, words,
+    Entry, Point, called, calls, can_reach, choices, has_effect, interrupted, way, weight, words,
 };
 use crate::back::Spot;
 use crate::command::Variables;
@@ -25,6 +24,8 @@ use crate::{APPROVE, REJECT, is_refusal};
 /// What a variable may have meant for the lines that have read it.
 struct Meaning {
     name: Arc<str>,
+    /// The id of the node, if the variable has the answers of all.
+    node: Option<Arc<str>>,
     value: Value,
     /// The word for yes that they have read instead. None if they had no answer.
     word: Option<String>,
@@ -41,8 +42,8 @@ pub(super) fn misread(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         let guard = &ctx.element(left_out(ctx, spot, choice, &meaning)?).id;
         let name = &meaning.name;
         let why = match &meaning.word {
-            Some(word) => format!("they ask for another word for yes than `{word}`"),
-            None => format!("{name} has no answer"),
+            Some(word) => format!("they ask for another word for yes than `{word}` (if the two differ, list both in `words`)"),
+            None => format!("{} has no answer", meaning.node.as_ref().unwrap_or(name)),
         };
         let told = format!("the lines of {node} have left out {guard} only because {why}");
         let retry = other_lines(ctx, spot, &with(ctx, visit, choice, name, &meaning.value));
@@ -65,6 +66,7 @@ fn meanings(ctx: &Ctx<'_>, spot: Spot, choice: &Decision) -> Vec<Meaning> {
             let bound = verdicts::of_unanswered(ctx, &before(ctx, spot), name);
             found.extend(bound.into_iter().map(|[value, refusal]| Meaning {
                 name: name.clone(),
+                node: None,
                 value,
                 word: None,
                 refusal,
@@ -95,8 +97,12 @@ fn meanings(ctx: &Ctx<'_>, spot: Spot, choice: &Decision) -> Vec<Meaning> {
                 }
                 _ => other.into(),
             };
-            found.extend(asked.iter().map(|other| Meaning {
+            let others = asked
+                .iter()
+                .filter(|it| !word.as_ref().is_some_and(|word| differ(ctx, [word, it])));
+            found.extend(others.map(|other| Meaning {
                 name: name.clone(),
+                node: node.cloned(),
                 value: with(other),
                 word: word.clone(),
                 refusal: with(REJECT),
@@ -104,6 +110,13 @@ fn meanings(ctx: &Ctx<'_>, spot: Spot, choice: &Decision) -> Vec<Meaning> {
         }
     }
     found
+}
+
+/// True if a task lists both words, so that people choose between them.
+fn differ(ctx: &Ctx<'_>, both: [&str; 2]) -> bool {
+    let is_task = |it: &ElementIndex| matches!(ctx.element(*it).kind, ElementKind::UserTask(_));
+    let lists = |task, word: &str| words::are_listed(ctx.model, task).any(|it| it == word);
+    choices::all(ctx).filter(is_task).any(|task| both.iter().all(|it| lists(task, it)))
 }
 
 /// The visits that stand up to one, without those for other items.
@@ -147,7 +160,8 @@ fn was_asked(ctx: &Ctx<'_>, spot: Spot, name: &str, node: Option<&Arc<str>>) -> 
 }
 
 fn is_cut_off(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    ctx.state().decision_at(visit).is_none()
+    visit.done.is_none()
+        && ctx.state().decision_at(visit).is_none()
         && ctx.state().account().opening(visit.element).is_some()
 }
 
@@ -157,7 +171,8 @@ fn has_people(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     };
     let broken_off = ctx.state().account().broken_off(visit).map(|it| it.child);
     let mut children = visit.called.iter().copied().chain(broken_off);
-    matches!(ctx.element(visit.element).kind, ElementKind::UserTask(_))
+    let is_task = matches!(ctx.element(visit.element).kind, ElementKind::UserTask(_));
+    (is_task && (!visit.decided.is_empty() || is_cut_off(ctx, visit)))
         || children.any(|it| called::inside(ctx, it, has_any) == Some(true))
 }
 
@@ -174,19 +189,26 @@ fn left_out(
         route::choose(ctx, spot.branch, visit.element, inputs).ok().flatten().map(|it| it.flows)
     };
     let inputs = with(&meaning.value);
-    let mut other = chosen(&inputs)?;
-    other.retain(|it| !choice.flows.contains(it));
     // A condition that holds only for what was read is drawn for it.
     let is_drawn = choice.flows.iter().any(|it| {
         route::is_open(ctx, spot.branch, *it, &inputs, &mut Variables::new()) == Ok(false)
     });
-    if other.is_empty() || is_drawn {
+    let guards = choices::guards_for(ctx, spot.branch, visit, &inputs);
+    if guards.is_empty() || is_drawn {
         return None;
     }
     // A missing answer may be meant to go the way of a refusal.
     let is_refused =
         meaning.word.is_none() && chosen(&with(&meaning.refusal)).as_ref() == Some(&choice.flows);
     let later = way::since(definition, ctx.state(), visit);
+    let taken = choice.flows.iter().map(|it| Point::In(definition.flow(*it).target));
+    let ahead = can_reach(definition, taken, Some(visit.element));
+    let stands_in = |it: &Visit| {
+        meaning.word.is_none()
+            && ahead.contains(&Point::In(it.element))
+            && !way::is_plain_task(ctx.element(it.element))
+            && interrupted::has_approved(ctx, it)
+    };
     let is_passed = |guard: &ElementIndex| {
         let behind = can_reach(definition, [Point::Out(*guard)], Some(visit.element));
         let is_behind = |it: &Visit| behind.contains(&Point::In(it.element));
@@ -198,10 +220,9 @@ fn left_out(
         later.iter().any(|it| {
             calls::leads_to_payment(ctx, it.element)
                 || (!is_refused && is_behind(it) && is_goal(it))
-        }) && !later.iter().any(|it| !is_behind(it) && interrupted::has_approved(ctx, it))
+        }) && !later.iter().any(|it| !is_behind(it) && stands_in(it))
     };
-    let left_out = LeftOut::by_lines(ctx, visit, &other);
-    left_out.near().iter().copied().filter(|it| choices::is_guard(ctx, *it)).find(is_passed)
+    guards.into_iter().find(is_passed)
 }
 
 /// All that lines have read, with another value for one variable.
@@ -272,7 +293,7 @@ pub(super) fn wants_more(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
                 && !words::is_yes(word)
                 && goes_on(*node, word) == Some(true)
                 && goes_on(*node, APPROVE) == Some(false)
-                && weight::goes_as_approval(ctx, visit.element, word)
+                && weight::goes_as_approval(ctx, *node, word)
         })?;
     let (node, id) = (&ctx.element(node).id, &source.id);
     let told =

@@ -107,7 +107,7 @@ pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> 
 
 /// The values that an approval and a refusal would give a variable, if one of these visits was to set it.
 pub(super) fn of_unanswered(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> Vec<[Value; 2]> {
-    if !visits.iter().any(|it| is_owed(ctx, it, name) || !says_at(ctx, it, name).is_empty()) {
+    if !visits.iter().any(|it| is_asked(ctx, it, name)) {
         return Vec::new();
     }
     let values =
@@ -126,24 +126,32 @@ pub(super) fn last_refusal(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> Opti
     let says = visits.iter().flat_map(|it| says_at(ctx, it, name));
     let last = says.filter(|it| it.rank != Rank::Undecided).max_by_key(|it| (it.at, it.rank))?;
     let mut since = visits.iter().filter(|it| it.gave > last.at);
-    (matches!(last.rank, Rank::Refusal(..))
-        && since.any(|it| is_owed(ctx, it, name) || !says_at(ctx, it, name).is_empty()))
-    .then_some(last.value)
+    (matches!(last.rank, Rank::Refusal(..)) && since.any(|it| is_asked(ctx, it, name)))
+        .then_some(last.value)
 }
 
-/// True if a branch has come back to lines that have read a variable, and no task has set it since.
+/// True if a branch has come back to lines that have read a variable, and whoever set it was not asked again since.
 fn reads_again(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
     let state = ctx.state();
     let Some((here, before)) = state.branch(branch).path.split_last() else { return false };
     let earlier = before.iter().rfind(|it| it.element == here.element);
-    let is_said_since = |at: u64| {
-        let mut since = state.visits_that_stand().into_iter().filter(|it| it.1.gave > at);
-        state.changed_at(name) > at
-            || since.any(|it| says_at(ctx, it.1, name).iter().any(|it| it.rank != Rank::Undecided))
+    let is_asked_since = |at: u64| {
+        let all = Vec::from_iter(state.visits_that_stand().into_iter().map(|it| it.1));
+        let has_say =
+            |it: &&&Visit| says_at(ctx, it, name).iter().any(|it| it.rank != Rank::Undecided);
+        let sources = all.iter().filter(has_say).flat_map(|it| ctx.model.around(it.element));
+        let sources = BTreeSet::from_iter(sources);
+        let mut since = all.iter().filter(|it| it.gave > at && sources.contains(&it.element));
+        state.changed_at(name) > at || since.any(|it| is_asked(ctx, it, name))
     };
     earlier.is_some_and(|it| {
-        it.decision.iter().any(|it| it.inputs.contains_key(name)) && !is_said_since(it.gave)
+        it.decision.iter().any(|it| it.inputs.contains_key(name)) && !is_asked_since(it.gave)
     })
+}
+
+/// True for a visit that has set a variable, or was to set it.
+fn is_asked(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    is_owed(ctx, visit, name) || !says_at(ctx, visit, name).is_empty()
 }
 
 /// True if a variable still has the approval of another task or of the start, although an event has ended its task.
@@ -367,7 +375,7 @@ fn has_a_part(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
     let path = &ctx.state().branch(branch).path;
     let inside = ctx.state().visits_in(path.iter().filter_map(|it| it.region).collect());
     let mut all = path.iter().chain(inside.into_iter().map(|it| it.1));
-    all.any(|it| is_owed(ctx, it, name) || !says_at(ctx, it, name).is_empty())
+    all.any(|it| is_asked(ctx, it, name))
 }
 
 /// The branches in a visit that count behind it, if any has a part in a variable. Of a loop, that is the last such

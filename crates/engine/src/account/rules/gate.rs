@@ -101,7 +101,8 @@ pub(crate) fn objection_to_call(ctx: &Ctx<'_>, id: LocalId) -> Option<String> {
 /// Why a deadline may not pass a task that pays.
 pub(crate) fn objection_to_pass(ctx: &Ctx<'_>, task: LocalId) -> Option<String> {
     let force = Force::of(ctx)?;
-    let results = judge::results(ctx, &force, of_open(ctx, &force, task)?.gate);
+    let gate = Gate { payer: Payer::DeadlineOf(task), ..of_open(ctx, &force, task)?.gate };
+    let results = judge::results(ctx, &force, gate);
     results
         .iter()
         .find(|it| it.verdict.stops())

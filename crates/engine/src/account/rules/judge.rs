@@ -39,6 +39,8 @@ pub(super) enum Payer<'a> {
     People(&'a [String]),
     /// One of those who have this open task, or may claim it.
     HolderOf(LocalId),
+    /// A deadline, in the place of all of them.
+    DeadlineOf(LocalId),
     /// The listeners before or after the step.
     Listeners(Phase),
 }
@@ -269,13 +271,15 @@ impl Case<'_> {
         match self.gate.payer {
             Payer::Nobody | Payer::Listeners(_) => {}
             Payer::People(people) => payers.extend(people.iter().map(String::as_str)),
-            Payer::HolderOf(task) => {
+            Payer::HolderOf(task) | Payer::DeadlineOf(task) => {
+                let one_is_enough = matches!(self.gate.payer, Payer::HolderOf(_))
+                    && rules_of(self.ctx, self.gate.element).mode == Mode::Any;
                 let task = self.ctx.state().task(task);
                 let items = task.iter().flat_map(|it| it.open_items());
                 let all = items.map(|it| self.holders(it.1));
                 let (barred, free): (Vec<_>, Vec<_>) =
                     all.partition(|it| !it.is_empty() && it.iter().all(has_approved));
-                if free.is_empty() || rules_of(self.ctx, self.gate.element).mode != Mode::Any {
+                if free.is_empty() || !one_is_enough {
                     payers.extend(barred.into_iter().flatten());
                 }
             }
