@@ -242,6 +242,7 @@ impl<'c, 'a> Recount<'c, 'a> {
                     let by = last.filter(|it| at < self.end_of(*it));
                     for (name, before) in &change.before {
                         let before = before.clone().unwrap_or_else(|| self.first_value(name, at));
+                        let by = by.filter(|it| can_write(self.ctx, it.visit(state), name));
                         self.write(&Write { at, change, name, before, by }, &undone);
                     }
                 }
@@ -369,6 +370,13 @@ fn began_at(ctx: &Ctx<'_>, spot: Spot) -> u64 {
     if is_rework { derived::opened_after(ctx.state(), visit, at) } else { at }
 }
 
+/// False for a visit that only lasts while others write: a fork, or a token that waits at a join.
+fn can_write(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    let source = ctx.element(visit.element);
+    let only_waits = ctx.state().forks_at(visit) || crate::flow::join::is_join(source);
+    !only_waits || calls::computes(ctx, ctx.model, visit.element, name)
+}
+
 /// One variable of a change.
 struct Write<'w> {
     at: u64,
@@ -383,20 +391,13 @@ struct Write<'w> {
 fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> bool {
     let vote = write.change.writer.as_ref().map(|it| it.vote);
     let decided = ctx.state().decisions().iter().find(|it| Some(it.revision) == vote);
-    // The way behind a task stays only if the task gives what it gave. That may still replace a later result.
+    // The way behind a task stays only if the task gives what it gave.
     let is_made_again = |at: ElementIndex| {
-        let visits = Vec::from_iter(ctx.state().visits_that_stand().into_iter().map(|it| it.1));
-        let has_jumped = |it: &&Visit| {
-            it.element == at && it.done.is_some() && it.straight_back.is_some() && it.left == 0
-        };
-        let is_later = |it: &&Visit| {
-            it.element != at
-                && it.gave > write.at
-                && model::results(ctx.element(it.element)).any(|it| it == &**write.name)
-        };
+        let mut visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
         !ctx.model.builds_on(write.name)
-            && visits.iter().any(has_jumped)
-            && !visits.iter().any(is_later)
+            && visits.any(|it| {
+                it.element == at && it.done.is_some() && it.straight_back.is_some() && it.left == 0
+            })
     };
     let has_made_it = |at: &ElementIndex| {
         let is_its_way = match ctx.element(*at).kind {

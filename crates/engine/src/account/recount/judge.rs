@@ -8,8 +8,10 @@ use expr::Value;
 use super::{Cause, Names, Recount, Retry, began_at, can_choose_again, is_over};
 use crate::account::choices::{self, LeftOut};
 use crate::account::way::is_decision;
-use crate::account::{Entry, Point, calls, can_approve, can_reach, has_effect, waivers};
-use crate::back::{self, Spot, rules_of};
+use crate::account::{
+    Entry, Point, calls, can_approve, can_reach, has_effect, interrupted, waivers,
+};
+use crate::back::{self, Spot};
 use crate::command::Variables;
 use crate::data::{computed, evaluate};
 use crate::element::{self, io_mapping};
@@ -215,7 +217,8 @@ impl Recount<'_, '_> {
     }
 
     /// True if the other way refuses the request. A line back, or an end without the work that has followed, is also
-    /// how a file limits its rounds. So those count only if a refusal was outvoted, or a guard has missed a change.
+    /// how a file limits its rounds. So those count only if a refusal was outvoted, a guard has missed a change, or
+    /// an undone answer speaks for a missing one.
     fn would_refuse(&self, visit: &Visit, other: &[Point], cause: &Cause) -> bool {
         let (ctx, state, definition) = (self.ctx, self.ctx.state(), self.ctx.model.definition());
         if !cause.is_certain || waivers::covers(ctx, DebtKind::Value, visit.gave) {
@@ -230,12 +233,15 @@ impl Recount<'_, '_> {
         }
         let later =
             self.standing.iter().map(|it| it.visit(state)).filter(|it| it.gave > visit.gave);
-        let is_guard =
-            |it: &Visit| !it.decided.is_empty() && !rules_of(ctx, it.element).guarded.is_empty();
+        let is_unseen = |name: &Arc<str>| {
+            let has_seen = |it: &Visit| {
+                !it.decided.is_empty() && choices::concerns(ctx, it.element, name, false)
+            };
+            choices::is_guarded(ctx, name) && !later.clone().any(has_seen)
+        };
         let changed = cause.undone_at.into_iter().flat_map(|it| self.changed_since(it));
-        let is_missed =
-            changed.chain(cause.changed.iter().cloned()).any(|it| choices::is_guarded(ctx, &it))
-                && !later.clone().any(is_guard);
+        let is_missed = changed.chain(cause.changed.iter().cloned()).any(|it| is_unseen(&it))
+            || (cause.undone_at.is_some() && cause.through.iter().any(|it| self.is_unanswered(it)));
         let may_pay = |it: &Visit| {
             let source = ctx.element(it.element);
             has_effect(source) && source.extras().pays != Some(false)
@@ -246,6 +252,20 @@ impl Recount<'_, '_> {
         };
         (is_missed || self.outvotes(visit, cause))
             && (refuses(Some(visit.element)) || (later.clone().any(may_pay) && is_idle()))
+    }
+
+    /// True for the result of a task that was asked again, and that an event has ended.
+    fn is_unanswered(&self, name: &str) -> bool {
+        let (ctx, state) = (self.ctx, self.ctx.state());
+        let is_cut_off = |spot: &Spot| {
+            let source = ctx.element(spot.visit(state).element);
+            is_decision(source)
+                && model::results(source).any(|it| it == name)
+                && interrupted::event_behind(ctx, *spot).is_some()
+        };
+        ctx.model.is_computed_from_result(name)
+            && !ctx.model.builds_on(name)
+            && self.standing.iter().any(is_cut_off)
     }
 
     fn can_go_back_to(&self, spot: Spot) -> bool {

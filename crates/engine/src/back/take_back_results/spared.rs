@@ -130,7 +130,7 @@ fn before_undone_writes(
     node: ElementIndex,
     name: &str,
 ) -> Option<Option<Value>> {
-    let mut found = None;
+    let (mut found, mut last) = (None, 0);
     for (at, change) in ctx.state().account().changes_at(0).filter(|it| it.1.holder == PROCESS) {
         let Some((_, before)) = change.before.iter().find(|it| &*it.0 == name) else { continue };
         let is_task = matches!(ctx.element(node).kind, ElementKind::UserTask(_));
@@ -141,6 +141,10 @@ fn before_undone_writes(
         let is_undone =
             may_be_result && !standing.iter().any(|it| has_written(ctx, it, (at, change), name));
         found = is_undone.then(|| found.unwrap_or_else(|| before.clone()));
+        last = at;
     }
-    found
+    // Another task that gives the same value again makes no change.
+    let has_given_it =
+        |it: &&Visit| it.gave > last && it.done.is_some() && makes(ctx, it.element, name);
+    found.filter(|_| !standing.iter().any(has_given_it))
 }
