@@ -192,7 +192,10 @@ impl<'m> Sources<'m> {
     fn add(&mut self, ctx: &Ctx<'m>, source: &'m Expression, met: &mut BTreeSet<&'m Arc<str>>) {
         self.constants.extend(ctx.model.program(source).constants());
         self.varies |= ctx.model.program(source).varies();
-        for name in ctx.model.read_by(source) {
+        // `a and b` is one name only if there is such a variable.
+        let (program, state) = (ctx.model.program(source), ctx.state());
+        let signed = program.signed_names().iter();
+        for name in program.names().iter().chain(signed.filter(|it| state.changed_at(it) > 0)) {
             if !is_result(ctx, name) {
                 self.plain.insert(name);
             } else if let Some(formula) = formula(ctx, name).filter(|_| met.insert(name)) {

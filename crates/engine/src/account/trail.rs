@@ -125,7 +125,7 @@ impl Trail {
         let chosen = |inputs: &Variables| {
             route::choose(ctx, spot.branch, visit.element, inputs).ok().flatten().map(|it| it.flows)
         };
-        cases.into_iter().enumerate().any(|(number, (inputs, lifts))| {
+        cases.into_iter().enumerate().any(|(number, [inputs, with_refusals])| {
             let refused = if number == 0 { Some(choice.flows.clone()) } else { chosen(&inputs) };
             let chooses_otherwise = |at: usize| {
                 let mut inputs = inputs.clone();
@@ -133,28 +133,31 @@ impl Trail {
                     .extend(read.iter().map(|(name, it)| ((*name).clone(), it.values[at].clone())));
                 chosen(&inputs) != refused
             };
-            (!lifts || refused.as_ref() == Some(&choice.flows))
+            // If another refusal has to be out of the way, this one must lead to the same lines by itself.
+            (inputs == with_refusals || refused == chosen(&with_refusals))
                 && is_told_apart(ctx, visit, (1..read[0].1.values.len()).map(chooses_otherwise))
         })
     }
 }
 
-/// What lines have read, and then the same with each other combination of the results in some variables. True for
-/// one that takes a refusal away. None if the engine does not know which values those can have.
+/// What lines have read, and then the same with each other combination of the results in some variables. Each comes
+/// once more with the refusals that it has taken away. None if the engine does not know which values those can have.
 fn cases(
     ctx: &Ctx<'_>,
     spot: Spot,
     choice: &Decision,
     results: &[&Arc<str>],
-) -> Option<Vec<(Variables, bool)>> {
-    let mut found = vec![(choice.inputs.clone(), false)];
+) -> Option<Vec<[Variables; 2]>> {
+    let mut found = vec![[choice.inputs.clone(), choice.inputs.clone()]];
     for name in results {
         let others = other_values(ctx, spot, name, &choice.inputs[*name])?;
-        let more = found.iter().flat_map(|(inputs, lifted)| {
+        let more = found.iter().flat_map(|case| {
             others.iter().map(move |(value, lifts)| {
-                let mut inputs = inputs.clone();
-                inputs.insert((*name).clone(), value.clone());
-                (inputs, *lifted || *lifts)
+                let mut case = case.clone();
+                for inputs in &mut case[..if *lifts { 1 } else { 2 }] {
+                    inputs.insert((*name).clone(), value.clone());
+                }
+                case
             })
         });
         let more = Vec::from_iter(more.take(CASES_MAX.saturating_sub(found.len())));
@@ -165,30 +168,37 @@ fn cases(
 
 /// The values that a result would have after other decisions, each with true if it takes a refusal away.
 fn other_values(ctx: &Ctx<'_>, spot: Spot, name: &str, read: &Value) -> Option<Vec<(Value, bool)>> {
-    let turned = |word: &Value| match is_refusal(&word.to_text()) {
-        true => (Value::from(APPROVE), true),
-        false => (Value::from(REJECT), false),
+    let instead_of = |read: &Value, both: [Value; 2], is_refused: bool| {
+        Vec::from_iter(both.into_iter().filter(|it| it != read).map(|it| (it, is_refused)))
+    };
+    let words = |read: &Value| {
+        instead_of(read, [APPROVE, REJECT].map(Value::from), is_refusal(&read.to_text()))
     };
     if let (DECISIONS, Value::Context(all)) = (name, read) {
-        let each = all.iter().filter(|it| *it.1 != Value::Null).map(|(node, word)| {
-            let (mut all, (word, lifts)) = (all.as_ref().clone(), turned(word));
-            all.insert(node.clone(), word);
-            (Value::Context(all.into()), lifts)
+        let each = all.iter().filter(|it| *it.1 != Value::Null).flat_map(|(node, word)| {
+            words(word).into_iter().map(|(word, lifts)| {
+                let mut all = all.as_ref().clone();
+                all.insert(node.clone(), word);
+                (Value::Context(all.into()), lifts)
+            })
         });
         return Some(each.collect());
     }
     if name == DECISION {
-        return Some(vec![turned(read)]);
+        return Some(words(read));
     }
-    let of_word = |source: &Expression, word: &str| {
-        let said = Variables::from([(DECISION.into(), word.into())]);
-        let is_alone = ctx.model.read_by(source).all(|it| &**it == DECISION);
-        evaluate::value_with(ctx, spot.branch, source, &said).ok().filter(|_| is_alone)
+    let after = |word: &str| {
+        let source = ctx.model.computing(name).next()?;
+        let task = ctx.element(source.at.element());
+        let all = Variables::from([(task.id.as_str().into(), word.into())]);
+        let said = [(DECISION.into(), word.into()), (DECISIONS.into(), Value::Context(all.into()))];
+        let said = Variables::from(said);
+        let is_alone = source.names_only(task)
+            && ctx.model.read_by(&source.expression).all(|it| said.contains_key(it));
+        evaluate::value_with(ctx, spot.branch, &source.expression, &said).ok().filter(|_| is_alone)
     };
-    let source = ctx.model.computing(name).next().map(|it| &it.expression);
-    match (source.and_then(|it| of_word(it, REJECT).zip(of_word(it, APPROVE))), read) {
-        (Some((refusal, approval)), _) if refusal == *read => Some(vec![(approval, true)]),
-        (Some((refusal, _)), _) => Some(vec![(refusal, false)]),
+    match (after(APPROVE).zip(after(REJECT)), read) {
+        (Some(both), _) => Some(instead_of(read, both.clone().into(), both.1 == *read)),
         (None, Value::Bool(flag)) => Some(vec![(Value::Bool(!flag), false)]),
         (None, _) => None,
     }

@@ -305,3 +305,76 @@ fn honest_requests_meet_none_of_these_stops() {
         assert_eq!(family.state(), "pay", "{process}");
     }
 }
+
+#[test]
+fn lines_that_have_read_a_refusal_among_other_results_go_on() {
+    let tasks = ["a", "b", "c"].map(bound).join("\n");
+    let all =
+        "complete a user=a decision=reject; complete b user=b decision=reject; complete c user=c";
+    let process = format!(
+        "start s -> a\n{tasks}\nflow a -> b\nflow b -> c\nflow c -> x
+        xor x -> pay [= cOk or (aOk and bOk)], cfo [= amount > 9000], no default\n{PAYS}"
+    );
+    let mut family = started(&process, ASKS);
+    family.caller(all);
+    assert_eq!(family.state(), "pay");
+
+    // The second round needs no answer of b.
+    let process = format!(
+        "start s -> a\n{tasks}\nflow a -> y\nxor y -> b [= amount > 50], c default\nflow b -> c\nflow c -> x
+        xor x -> pay [= aOk and cOk and (amount <= 50 or bOk)], fix default
+        user fix assignee=ines -> a\njob pay pays=true -> e\nend e"
+    );
+    let mut family = started(&process, ASKS);
+    family.caller("complete a user=a; complete b user=b decision=reject; complete c user=c");
+    family.caller("complete fix user=ines $amount=5; complete a user=a; complete c user=c");
+    assert_eq!(family.state(), "pay");
+}
+
+const MAPPED: &str = "<userTask id=\"a\" quorate:assignee=\"tom\"><extensionElements><quorate:approval guarded=\"amount\"/>\
+    <zeebe:ioMapping><zeebe:output source=\"= decision\" target=\"said\"/></zeebe:ioMapping></extensionElements></userTask>";
+
+#[test]
+fn the_result_of_a_retracted_approval_does_not_answer_after_a_timer() {
+    let in_fork =
+        "start s -> f\nand f -> a, law\nuser law who=law -> j\nflow a -> m\nxor m -> j\nand j -> x
+        xor x -> pay [= said = \"approve\"], no default\nend no outcome=no rejected";
+    let before_other_guard =
+        "start s -> a\nflow a -> m\nxor m -> law [= said = \"approve\"], fix default
+        user fix assignee=ines -> a\nuser law who=law +guarded=owner -> pay";
+    for way in [in_fork, before_other_guard] {
+        let process = format!(
+            "{way}\n{MAPPED}\nboundary t on=a duration=PT1H -> m\njob pay pays=true -> e\nend e outcome=paid"
+        );
+        let mut family = started(&process, ASKS);
+        family.caller(&format!(
+            "complete a user=tom; retract a user=tom; {LATER}; complete law user=law"
+        ));
+        assert!(family.state().contains("is left from an undone round"), "{}", family.state());
+    }
+}
+
+#[test]
+fn tasks_that_share_a_verdict_pay_what_all_have_approved() {
+    let guard = |id: &str| {
+        bound(id).replace(&format!("{id}Ok\"/>"), "ok\"/><quorate:approval guarded=\"amount\"/>")
+    };
+    let process = format!(
+        "start s -> a\n{}\nflow a -> x\nxor x -> y [= ok = true], no default
+        xor y -> b [= amount > 50], pay default\n{}\nflow b -> z\nxor z -> pay [= ok = true], no default
+        job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
+        guard("a"),
+        guard("b")
+    );
+    for acts in [
+        "complete b user=b $amount=90; complete a user=a",
+        "complete b user=b $amount=5; complete a user=a",
+        "return b user=b to=a resubmit=straight_back; complete a user=a; complete b user=b",
+    ] {
+        for (last, wanted) in [("", "pay"), (" decision=reject", "rejected no")] {
+            let mut family = started(&process, ASKS);
+            family.caller(&format!("complete a user=a; {acts}{last}"));
+            assert_eq!(family.state(), wanted, "{acts}");
+        }
+    }
+}
