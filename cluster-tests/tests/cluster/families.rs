@@ -36,6 +36,19 @@ fn gauge(cluster: &Cluster, name: &str) -> Option<u64> {
     line.rsplit(' ').next()?.parse().ok()
 }
 
+/// Waits for the numbers of running instances and of open parcels, as long as these still change.
+async fn until(cluster: &Cluster, what: &str, is_there: impl Fn(u64, u64) -> bool) {
+    let mut seen = None;
+    while !seen.is_some_and(|(running, left)| is_there(running, left)) {
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        let changed = within(Duration::from_secs(120), what, async || {
+            let now = gauge(cluster, "instances_running").zip(gauge(cluster, "parcels_open"));
+            now.filter(|_| now != seen)
+        });
+        seen = Some(changed.await);
+    }
+}
+
 /// Ten callers go through, each with a child of its own.
 async fn others_are_served(client: &Client) {
     let callers = join_all((0..10).map(|_| start(client, "caller"))).await;
@@ -111,11 +124,8 @@ async fn a_process_that_calls_itself_starves_nobody_and_can_be_ended() {
     let client = cluster.client().await;
     others_are_served(&client).await;
 
-    let patience = Duration::from_secs(300);
-    within(patience, "the family is as large as it may be", async || {
-        let (running, left) =
-            (gauge(&cluster, "instances_running")?, gauge(&cluster, "parcels_open")?);
-        (running > FAMILY_MAX && left == 0).then_some(())
+    until(&cluster, "the family is as large as it may be", |running, left| {
+        running > FAMILY_MAX && left == 0
     })
     .await;
     let leaf = with_an_incident(&client, "twice").await;
@@ -130,9 +140,6 @@ async fn a_process_that_calls_itself_starves_nobody_and_can_be_ended() {
     }
 
     client.call(termination(root)).await.expect("an administrator may");
-    within(patience, "the whole family ends", async || {
-        gauge(&cluster, "instances_running").filter(|running| *running == 0)
-    })
-    .await;
+    until(&cluster, "the whole family ends", |running, _| running == 0).await;
     assert_eq!(gauge(&cluster, "incidents_open"), Some(0));
 }
