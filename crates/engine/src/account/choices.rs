@@ -179,6 +179,7 @@ pub(super) fn inputs_now(
         ![DECISION, DECISIONS].contains(&&***name)
             && state.changed_at(name) > visit.gave.max(visit.left)
             && now(name) != choice.inputs.get(*name)
+            && (!ctx.model.stands_for_decisions(name) || is_guarded(ctx, name))
             && !locals::is_of_other_runs(ctx, branch, visit, name)
     };
     let names: Vec<Arc<str>> = read_at(ctx, visit.element).filter(differs).cloned().collect();

@@ -185,6 +185,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         outcomes::outlived,
         answers::misread,
         answers::forgotten,
+        answers::lapsed,
         answers::wants_more,
     ];
     all.into_iter().find_map(|it| it(ctx, spot))

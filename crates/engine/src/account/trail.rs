@@ -11,13 +11,13 @@ use bpmn::{ElementIndex, Expression, FlowIndex};
 use expr::Value;
 
 use super::way::is_decision;
-use super::{Point, can_approve};
+use super::{Point, can_approve, rests};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::flow::route;
-use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES, Visit};
+use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES, Visit, is_digest};
 use crate::model::Role;
 use crate::model::readers::Reader;
 use crate::{APPROVE, REJECT, is_refusal};
@@ -85,8 +85,12 @@ impl Trail {
             for read in ctx.model.read_by(source).filter(|it| !result.contains_key(*it)) {
                 if let Some(it) = self.0.get(read).filter(|it| !it.has_changed) {
                     seen.insert(read.clone(), it.values.get(at)?.clone());
-                } else if is_result(ctx, read) || ctx.state().changed_at(read) > visit.gave {
+                } else if is_result(ctx, read) {
                     return None;
+                } else if ctx.state().changed_at(read) > visit.gave {
+                    let changed = rests::changed(ctx.state(), spot.branch, visit.gave, 0);
+                    let then = changed.iter().find(|it| it.name == *read && read != name)?.old();
+                    seen.insert(read.clone(), then.filter(|it| !is_digest(it))?.clone());
                 }
             }
             evaluate::value_with(ctx, spot.branch, source, &seen).ok()

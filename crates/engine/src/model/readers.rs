@@ -248,6 +248,12 @@ impl Model {
         self.computing(name).next().is_some()
     }
 
+    /// True for one that is made of decisions alone, so that a later decision only takes the place of an earlier.
+    pub(crate) fn stands_for_decisions(&self, name: &str) -> bool {
+        let mut read = self.computing(name).flat_map(|it| self.read_by(&it.expression)).peekable();
+        read.peek().is_some() && read.all(|it| [DECISION, DECISIONS].contains(&&**it))
+    }
+
     /// The readers that compute such a variable.
     pub(crate) fn computing(&self, name: &str) -> impl Iterator<Item = &Reader> {
         let all = self.readers.iter().chain(&self.end_readers);

@@ -356,15 +356,12 @@ fn the_result_of_a_retracted_approval_does_not_answer_after_a_timer() {
 
 #[test]
 fn tasks_that_share_a_verdict_pay_what_all_have_approved() {
-    let guard = |id: &str| {
-        bound(id).replace(&format!("{id}Ok\"/>"), "ok\"/><quorate:approval guarded=\"amount\"/>")
-    };
     let process = format!(
         "start s -> a\n{}\nflow a -> x\nxor x -> y [= ok = true], no default
         xor y -> b [= amount > 50], pay default\n{}\nflow b -> z\nxor z -> pay [= ok = true], no default
         job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
-        guard("a"),
-        guard("b")
+        guard("a", "ok"),
+        guard("b", "ok")
     );
     for acts in [
         "complete b user=b $amount=90; complete a user=a",
@@ -377,4 +374,74 @@ fn tasks_that_share_a_verdict_pay_what_all_have_approved() {
             assert_eq!(family.state(), wanted, "{acts}");
         }
     }
+}
+
+/// A task that guards the amount, and whose decision is in a variable.
+fn guard(id: &str, variable: &str) -> String {
+    bound(id).replace(
+        &format!("{id}Ok\"/>"),
+        &format!("{variable}\"/><quorate:approval guarded=\"amount\"/>"),
+    )
+}
+
+#[test]
+fn a_task_that_follows_anyway_does_not_answer_for_one_that_has_timed_out() {
+    let process = format!(
+        "start s -> a\n{}\nflow a -> b\n{}\nflow b -> k\nboundary t on=b duration=PT1H -> k
+        user k assignee=bob -> x\nxor x -> cfo [= ok = true], no default\n{PAYS}",
+        guard("a", "ok"),
+        guard("b", "ok")
+    );
+    for (act, wanted) in [(LATER, "rejected no"), ("complete b user=b", "cfo")] {
+        let mut family = started(&process, ASKS);
+        family.caller(&format!("complete a user=a; {act}; complete k user=bob"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_later_refusal_in_a_shared_verdict_reopens_no_earlier_gateway() {
+    let process = format!(
+        "start s -> a\n{}\nflow a -> x\nxor x -> b [= ok = true], no default\n{}\nflow b -> y
+        xor y -> k [= ok = true], cfo default\nuser k assignee=bob -> pay\n{PAYS}",
+        bound("a").replace("aOk", "ok"),
+        guard("b", "ok")
+    );
+    let mut family = started(&process, ASKS);
+    family.caller("complete a user=a; complete b user=b; complete k user=bob $amount=900");
+    family.caller("complete b user=b decision=reject");
+    assert_eq!(family.state(), "cfo");
+}
+
+#[test]
+fn a_verdict_on_an_earlier_amount_outvotes_no_refusal() {
+    let process = format!(
+        "start s -> a\n{}\nflow a -> y\nxor y -> b [= amount > 50], x default\n{}\nflow b -> x
+        xor x -> k [= aOk = true or bOk = true], fix default\nuser fix assignee=ines -> a\nuser k who=law -> z
+        xor z -> fix [= decision = \"reject\"], pay default\njob pay pays=true -> e\nend e",
+        guard("a", "aOk"),
+        guard("b", "bOk")
+    );
+    for (word, wanted) in [("reject", "outvotes a refusal"), ("approve", "pay")] {
+        let mut family = started(&process, ASKS);
+        family.caller("complete a user=a; complete b user=b; complete k user=law decision=reject");
+        family.caller(&format!(
+            "complete fix user=ines $amount=5; complete a user=a decision={word}"
+        ));
+        family.caller("complete k user=law");
+        assert!(family.state().contains(wanted), "{}", family.state());
+    }
+}
+
+#[test]
+fn a_script_has_read_a_refusal_with_the_values_of_its_time() {
+    let process = format!(
+        "start s -> y\nxor y -> b [= amount > 50], t default\n{}\nflow b -> t
+        eval t do==amount<=50~or~ok result=fine -> x\nxor x -> pay [= fine], fix default
+        user fix assignee=ines -> y\njob pay pays=true -> e\nend e",
+        guard("b", "ok")
+    );
+    let mut family = started(&process, ASKS);
+    family.caller("complete b user=b decision=reject; complete fix user=ines $amount=5");
+    assert_eq!(family.state(), "pay");
 }

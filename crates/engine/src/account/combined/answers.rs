@@ -12,6 +12,7 @@ use super::{other_lines, unread, verdicts};
 use crate::account::{
     Entry, Point, called, calls, can_reach, choices, has_effect, interrupted, way, weight, words,
 };
+use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -267,6 +268,33 @@ pub(super) fn forgotten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     .then(|| {
         unread(ctx, spot, vec![name.to_string()], told, Some(other_lines(ctx, spot, &inputs)))
     })?
+}
+
+/// The debt of lines at which an approval outvotes a refusal, although it was for other values and its task was left
+/// out since.
+pub(super) fn lapsed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let choice = visit.decision.as_ref().filter(|_| state.account().has_refusal())?;
+    choice.inputs.keys().find(|it| ctx.model.verdicts().contains(&***it))?;
+    let earlier = before(ctx, spot);
+    let last_of = |name: &str| {
+        let binds = |it: &&&Visit| verdict::name(ctx.element(it.element)) == Some(name);
+        earlier.iter().filter(binds).max_by_key(|it| it.gave)
+    };
+    let is_refused = |name: &Arc<str>| {
+        last_of(name).is_some_and(|it| state.decision_at(it).is_some_and(is_refusal))
+    };
+    choice.inputs.keys().find(|it| is_refused(it))?;
+    choices::lapsed(ctx, Some(spot.branch)).into_iter().find_map(|node| {
+        let (name, refusal) = verdict::variable(ctx.element(node), REJECT)?;
+        last_of(&name).filter(|it| it.element == node && choice.inputs.contains_key(&name))?;
+        let inputs = with(ctx, visit, choice, &name, &refusal);
+        choices::would_take(ctx, spot.branch, visit, Some(&inputs)).first()?;
+        let [node, own] = [node, visit.element].map(|it| &ctx.element(it).id);
+        let told =
+            format!("the approval of {node} was for other values, and outvotes a refusal at {own}");
+        unread(ctx, spot, vec![name.to_string()], told, Some(other_lines(ctx, spot, &inputs)))
+    })
 }
 
 /// The debt of a loop that has reached its maximum with a word that asks for one more round, and that no line reads.

@@ -3,14 +3,15 @@
 //! together, and a branch reads only what was decided on its own way.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::{weight_at, word_at};
 use crate::account::weight::Weight;
-use crate::account::{called, calls, choices, derived, interrupted, way, words};
+use crate::account::{
+    Point, called, calls, can_approve, choices, derived, interrupted, way, words,
+};
 use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
@@ -179,19 +180,23 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
             .visits_that_stand()
             .iter()
             .any(|it| it.1.gave > undecided.at && sets(ctx, it.1, name))
-        && !since.any(|it| approves(state, it))
+        && !since.any(|it| is_deputy(ctx, it, name))
         && (!state.has_changed_since_start(name)
             || writer(ctx, name).is_some()
             || state.decisions().iter().any(is_by_vote)
             || pairs.any(is_by_error))
 }
 
-/// True for a decided task at which somebody other than the initiator has approved.
-fn approves(state: &Instance, visit: &Visit) -> bool {
-    let approves = |it: &Arc<Transition>| {
-        state.initiator() != Some(&it.operator) && words::is_approval(it.decision.as_deref())
+/// True for a task that has approved behind one which an event has ended, and that would not have followed anyway.
+fn is_deputy(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    let follows = |it: &Visit| {
+        it.gave < visit.gave
+            && is_owed(ctx, it, name)
+            && !can_approve(ctx.model.definition(), Point::Out(it.element), Some(visit.element))
     };
-    visit.done.is_some() && visit.decided.iter().any(approves)
+    visit.done.is_some()
+        && interrupted::has_approved(ctx, visit)
+        && !ctx.state().visits_that_stand().iter().any(|it| follows(it.1))
 }
 
 fn binds(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
@@ -275,7 +280,8 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
             || (!state.forks_at(visit) && (visit.done.is_some() || sets(ctx, visit, name)))
         {
             let says = says_at(ctx, visit, name).into_iter();
-            let has_deputy = !is_around && path[index + 1..].iter().any(|it| approves(state, it));
+            let has_deputy =
+                !is_around && path[index + 1..].iter().any(|it| is_deputy(ctx, it, name));
             found.extend(
                 says.chain((is_owed(ctx, visit, name) && !has_deputy).then_some(undecided))
                     .map(|it| (it, own, is_cut_off)),
