@@ -445,3 +445,32 @@ fn a_script_has_read_a_refusal_with_the_values_of_its_time() {
     family.caller("complete b user=b decision=reject; complete fix user=ines $amount=5");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_task_that_times_out_leaves_the_default_of_the_file_in_every_round() {
+    for (first, start) in [("eval d do==false result=aOk -> a", ""), ("xor d -> a", " $aOk=false")]
+    {
+        let process = format!(
+            "start s -> d\n{first}\n{}\nflow a -> x\nboundary t on=a duration=PT1H -> x
+            xor x -> no [= aOk = false], k [= aOk = true], pay default\nuser k who=law -> y
+            xor y -> a [= decision = \"reject\"], cfo default\n{PAYS}",
+            bound("a")
+        );
+        let mut family = Family::of(&process, ASKS);
+        family.caller(&format!("start by=ines $amount=100{start}; complete a user=a"));
+        family.caller(&format!("complete k user=law decision=reject; {LATER}"));
+        assert_eq!(family.state(), "rejected no");
+    }
+}
+
+#[test]
+fn a_retracted_approval_spares_no_deputy() {
+    let process = format!(
+        "start s -> a\n{MAPPED}\nflow a -> x\nboundary t on=a duration=PT1H -> x
+        xor x -> k [= said = \"approve\"], cfo default\nuser k assignee=bob -> pay\n{PAYS}"
+    );
+    let mut family = started(&process, ASKS);
+    family
+        .caller(&format!("complete a user=tom; retract a user=tom; {LATER}; complete k user=bob"));
+    assert_stops(&mut family, "is left from an undone round", "cfo");
+}

@@ -10,7 +10,7 @@ use expr::Value;
 use super::{weight_at, word_at};
 use crate::account::weight::Weight;
 use crate::account::{
-    Point, called, calls, can_approve, choices, derived, interrupted, way, words,
+    Point, called, calls, can_approve, choices, derived, interrupted, rests, way, words,
 };
 use crate::approval::verdict;
 use crate::back::Spot;
@@ -19,7 +19,7 @@ use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::event_sub_process;
 use crate::element::handler::{self, Phase};
-use crate::instance::{Holder, Instance, Transition, Visit};
+use crate::instance::{Holder, Instance, Transition, Visit, is_digest};
 use crate::key::LocalId;
 use crate::{APPROVE, REJECT, is_refusal, model};
 
@@ -103,23 +103,51 @@ pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> 
         Rank::Undecided => is_left_over(ctx, branch, name, &say) && !reads_again(ctx, branch, name),
         _ => is_of_other_item() || (!say.is_yes() && is_overwritten()),
     };
-    counts.then_some(say.value)
+    let default = || default_of(ctx, branch, name).filter(|_| say.rank == Rank::Undecided);
+    counts.then(|| default().unwrap_or(say.value.clone()))
 }
 
-/// The values that an approval and a refusal would give a variable, if one of these visits was to set it.
+/// The value that a variable had before any task answered, unless that approves. From a start, only a refusal counts.
+fn default_of(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> {
+    let state = ctx.state();
+    let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let by_file =
+        |it: &&Visit| rests::is_script(&ctx.element(it.element).kind) && sets(ctx, it, name);
+    let set_at = way.filter(by_file).map(|it| it.left).max();
+    let changes = state.account().changes_at(set_at.unwrap_or(0));
+    let own = changes.filter(|it| Some(it.1.holder) == state.holder_of(branch, name));
+    let value = own.flat_map(|it| &it.1.before).find(|it| &*it.0 == name)?.1.clone()?;
+    let is_given_by = |word| bound_values(ctx, name, word).contains(&value);
+    let text = value.to_text();
+    let approves = is_given_by(APPROVE) || text == "true" || words::is_yes(&text);
+    (is_given_by(REJECT) || (set_at.is_some() && !approves && !is_digest(&value))).then_some(value)
+}
+
+/// What the tasks that bind a variable give it after a word. If none does, what those of called processes give theirs.
+fn bound_values(ctx: &Ctx<'_>, name: &str, word: &str) -> Vec<Value> {
+    let value = |it: &Element| Some(verdict::variable(it, word)?.1);
+    let own = choices::all(ctx).filter(|it| binds(ctx, *it, name));
+    let mut found = Vec::from_iter(own.filter_map(|it| value(ctx.element(it))));
+    let called = ctx.state().account().all_called().filter_map(|it| ctx.library.model(it.1));
+    for model in called.filter(|_| !ctx.model.verdicts().contains(name)) {
+        found.extend(model.definition().elements.iter().filter_map(value));
+    }
+    found
+}
+
+/// The values that an approval and a refusal would give a variable, if one of these visits was to set it. What the
+/// start has given it counts like an approval.
 pub(super) fn of_unanswered(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> Vec<[Value; 2]> {
     if !visits.iter().any(|it| is_asked(ctx, it, name)) {
         return Vec::new();
     }
-    let values =
-        |it: &Element| Some([verdict::variable(it, APPROVE)?.1, verdict::variable(it, REJECT)?.1]);
-    let own = choices::all(ctx).filter(|it| binds(ctx, *it, name));
-    let mut found = Vec::from_iter(own.filter_map(|it| values(ctx.element(it))));
-    let called = ctx.state().account().all_called().filter_map(|it| ctx.library.model(it.1));
-    for model in called.filter(|_| !ctx.model.verdicts().contains(name)) {
-        found.extend(model.definition().elements.iter().filter_map(values));
-    }
-    found
+    let [approvals, refusals] = [APPROVE, REJECT].map(|it| bound_values(ctx, name, it));
+    let state = ctx.state();
+    let first = state
+        .variable(Instance::ROOT_BRANCH, name)
+        .filter(|_| !state.has_changed_since_start(name));
+    let first = first.cloned().zip(refusals.first().cloned());
+    approvals.into_iter().zip(refusals).chain(first).map(Into::into).collect()
 }
 
 /// The value of the last answer at these visits, if that is a refusal, and the variable was to be set again since.

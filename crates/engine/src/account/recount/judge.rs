@@ -198,7 +198,7 @@ impl Recount<'_, '_> {
         let since = cause.undone_at.map(|it| it.max(opened.unwrap_or(0)));
         cause.sources.iter().chain(&cause.changed).any(concerns)
             || since.is_some_and(|it| self.changed_since(it).any(|it| concerns(&it)))
-            || (decides && self.outvotes(visit, cause))
+            || (decides && (self.outvotes(visit, cause) || self.speaks_for_missing(cause)))
     }
 
     /// True if what was computed of decisions differs, and somebody has refused on the way that stands.
@@ -241,7 +241,7 @@ impl Recount<'_, '_> {
         };
         let changed = cause.undone_at.into_iter().flat_map(|it| self.changed_since(it));
         let is_missed = changed.chain(cause.changed.iter().cloned()).any(|it| is_unseen(&it))
-            || (cause.undone_at.is_some() && cause.through.iter().any(|it| self.is_unanswered(it)));
+            || self.speaks_for_missing(cause);
         let may_pay = |it: &Visit| {
             let source = ctx.element(it.element);
             has_effect(source) && source.extras().pays != Some(false)
@@ -252,6 +252,10 @@ impl Recount<'_, '_> {
         };
         (is_missed || self.outvotes(visit, cause))
             && (refuses(Some(visit.element)) || (later.clone().any(may_pay) && is_idle()))
+    }
+
+    fn speaks_for_missing(&self, cause: &Cause) -> bool {
+        cause.undone_at.is_some() && cause.through.iter().any(|it| self.is_unanswered(it))
     }
 
     /// True for the result of a task that was asked again, and that an event has ended.
