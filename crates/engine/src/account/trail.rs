@@ -80,13 +80,15 @@ impl Trail {
         results: &[Variables],
     ) {
         let visit = spot.visit(ctx.state());
+        let mut has_others = false;
         let value = |(at, result): (usize, &Variables)| {
             let mut seen = result.clone();
             for read in ctx.model.read_by(source).filter(|it| !result.contains_key(*it)) {
                 if let Some(it) = self.0.get(read).filter(|it| !it.has_changed) {
                     seen.insert(read.clone(), it.values.get(at)?.clone());
                 } else if is_result(ctx, read) {
-                    return None;
+                    seen.insert(read.clone(), value_after(ctx, spot, read, APPROVE)?);
+                    has_others = true;
                 } else if ctx.state().changed_at(read) > visit.gave {
                     let changed = rests::changed(ctx.state(), spot.branch, visit.gave, 0);
                     let then = changed.iter().find(|it| it.name == *read && read != name)?.old();
@@ -95,7 +97,11 @@ impl Trail {
             }
             evaluate::value_with(ctx, spot.branch, source, &seen).ok()
         };
-        let values = results.iter().enumerate().map(value).collect::<Option<_>>();
+        let values = results.iter().enumerate().map(value).collect::<Option<Vec<_>>>();
+        // With approvals in the place of other results, it is known only if this refusal by itself turns a flag.
+        let values = values.filter(|it| {
+            !has_others || matches!(it[..], [Value::Bool(one), Value::Bool(other)] if one != other)
+        });
         let since = if visit.left > 0 { visit.left } else { u64::MAX };
         self.0.insert(
             name.clone(),
@@ -191,21 +197,24 @@ fn other_values(ctx: &Ctx<'_>, spot: Spot, name: &str, read: &Value) -> Option<V
     if name == DECISION {
         return Some(words(read));
     }
-    let after = |word: &str| {
-        let source = ctx.model.computing(name).next()?;
-        let task = ctx.element(source.at.element());
-        let all = Variables::from([(task.id.as_str().into(), word.into())]);
-        let said = [(DECISION.into(), word.into()), (DECISIONS.into(), Value::Context(all.into()))];
-        let said = Variables::from(said);
-        let is_alone = source.names_only(task)
-            && ctx.model.read_by(&source.expression).all(|it| said.contains_key(it));
-        evaluate::value_with(ctx, spot.branch, &source.expression, &said).ok().filter(|_| is_alone)
-    };
+    let after = |word| value_after(ctx, spot, name, word);
     match (after(APPROVE).zip(after(REJECT)), read) {
         (Some(both), _) => Some(instead_of(read, both.clone().into(), both.1 == *read)),
         (None, Value::Bool(flag)) => Some(vec![(Value::Bool(!flag), false)]),
         (None, _) => None,
     }
+}
+
+/// What a variable that is made of one task's decision alone is after a word.
+fn value_after(ctx: &Ctx<'_>, spot: Spot, name: &str, word: &str) -> Option<Value> {
+    let source = ctx.model.computing(name).next()?;
+    let task = ctx.element(source.at.element());
+    let all = Variables::from([(task.id.as_str().into(), word.into())]);
+    let said = [(DECISION.into(), word.into()), (DECISIONS.into(), Value::Context(all.into()))];
+    let is_alone = source.names_only(task) && ctx.model.stands_for_decisions(name);
+    evaluate::value_with(ctx, spot.branch, &source.expression, &said.into())
+        .ok()
+        .filter(|_| is_alone)
 }
 
 /// Whether lines tell a refusal from an approval. `differs` says for each approval in its place whether they would

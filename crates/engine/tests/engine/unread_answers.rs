@@ -474,3 +474,22 @@ fn a_retracted_approval_spares_no_deputy() {
         .caller(&format!("complete a user=tom; retract a user=tom; {LATER}; complete k user=bob"));
     assert_stops(&mut family, "is left from an undone round", "cfo");
 }
+
+#[test]
+fn a_script_that_needs_all_verdicts_has_read_each_refusal() {
+    let process = format!(
+        "start s -> y\nxor y -> a [= amount > 50], b default\n{}\nflow a -> b\n{}\nflow b -> t
+        eval t do==(amount<=50~or~aOk=true)~and~bOk=true result=fine -> x\nxor x -> pay [= fine], fix default
+        user fix assignee=ines -> y\njob pay pays=true -> e\nend e",
+        guard("a", "aOk"),
+        bound("b")
+    );
+    for first in ["approve", "reject"] {
+        let mut family = started(&process, ASKS);
+        family.caller(&format!(
+            "complete a user=a decision=reject; complete b user=b decision={first}"
+        ));
+        family.caller("complete fix user=ines $amount=5; complete b user=b");
+        assert_eq!(family.state(), "pay");
+    }
+}
