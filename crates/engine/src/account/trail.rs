@@ -56,6 +56,10 @@ impl Trail {
         });
     }
 
+    pub(super) fn forget(&mut self, name: &str) {
+        self.0.remove(name);
+    }
+
     pub(super) fn feeds(&self, reader: &Reader) -> bool {
         reader.computed.iter().any(|name| self.0.get(name).is_some_and(|it| !it.has_changed))
     }

@@ -493,3 +493,28 @@ fn a_script_that_needs_all_verdicts_has_read_each_refusal() {
         assert_eq!(family.state(), "pay");
     }
 }
+
+#[test]
+fn a_line_that_reads_a_later_refusal_in_the_same_variable_has_not_read_the_earlier() {
+    let shared = format!("{}\nflow a -> b\n{}\nflow b -> x", guard("a", "ok"), guard("b", "ok"));
+    let copied = format!(
+        "{}\nflow a -> t\neval t do==aOk result=ok -> b\n{}\nflow b -> u\neval u do==bOk result=ok -> x",
+        bound("a"),
+        bound("b")
+    );
+    for tasks in [shared, copied] {
+        for (back, again, wanted) in [("b", "", "rejected a"), ("a", "complete a user=a; ", "pay")]
+        {
+            let process = format!(
+                "start s -> a\n{tasks}\nxor x -> pay [= ok], fix default\nuser fix assignee=ines -> {back}
+                job pay pays=true -> e\nend e"
+            );
+            let mut family = started(&process, ASKS);
+            family.caller("complete a user=a decision=reject; complete b user=b decision=reject");
+            if family.state() == "fix" {
+                family.caller(&format!("complete fix user=ines; {again}complete b user=b"));
+            }
+            assert_eq!(family.state(), wanted, "{process}");
+        }
+    }
+}

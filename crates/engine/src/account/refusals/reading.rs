@@ -8,7 +8,7 @@ use expr::Value;
 
 use crate::account::shared_lines::has_fallen_through;
 use crate::account::trail::Trail;
-use crate::account::{Entry, Point};
+use crate::account::{Entry, Point, rests};
 use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
@@ -107,6 +107,9 @@ pub(super) fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) 
                     let results = results(ctx, entry, it, is_last);
                     trail.add(ctx, *spot, (name, &it.expression), &results);
                 }
+                Role::Computes(Some(name)) if replaces(ctx, *spot, *at, entry) => {
+                    trail.forget(name)
+                }
                 _ if is_spent => {}
                 Role::Again if runs_again && (is_fed || it.tells(node, is_last)) => {
                     return Read::At(*spot);
@@ -133,6 +136,18 @@ pub(super) fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) 
         }
     }
     Read::Not { is_computed: !trail.is_empty() }
+}
+
+/// True if a step behind a refusal, on the same way, has set its results here. They may be what the variables had.
+fn replaces(ctx: &Ctx<'_>, spot: Spot, at: Point, refusal: &Entry) -> bool {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let is_around =
+        |inner: Spot, outer: Spot| state.branches_around(inner.branch).any(|it| it == outer.branch);
+    let is_script = rests::is_script(&ctx.element(visit.element).kind);
+    matches!(at, Point::Out(_))
+        && visit.gave > refusal.id
+        && (is_script || visit.done.is_some())
+        && (is_around(spot, refusal.spot) || is_around(refusal.spot, spot))
 }
 
 /// A refusal as an expression reads it, and an approval in its place.
