@@ -1,5 +1,5 @@
-//! Lines that leave out a guard only because of how an answer has come to them: as another word for yes than they
-//! ask for, or not at all. Nobody knows which way the file means for that, so the request stops.
+//! Lines and loops that have gone on with an answer that may not be meant: another word for yes than they ask for,
+//! none at all, an outdated one, or a wish for one more round. Nobody knows the way for that, so the request stops.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
