@@ -14,6 +14,7 @@ use expr::Value;
 use super::refusals::Read;
 use super::shared_lines::has_fallen_through;
 use super::trail::{Trail, is_told_apart};
+use super::versions::had_other_terms;
 use super::{
     Entry, Point, calls, can_reach, choices, copies, handed_in, refusals, refused_ends, rests, way,
     words,
@@ -134,7 +135,7 @@ fn is_for_lines(ctx: &Ctx<'_>, call: &Visit) -> bool {
         let ahead = can_reach(ctx.model.definition(), [Point::Out(call.element)], None);
         ahead.into_iter().any(|at| may_read_end(ctx, call, at))
     };
-    !ctx.state().is_of_earlier_version(call)
+    !had_other_terms(ctx, call)
         && ctx.model.reads_behind(call.element, true, &OUTCOME_VARIABLES)
         && is_ahead()
 }

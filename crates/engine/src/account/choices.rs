@@ -30,18 +30,23 @@ pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
     names
 }
 
-/// Whatever has turned the skip of a task, that task may guard something else that has changed.
-fn of_turned_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
-    let (state, node, rules) = (ctx.state(), visit.element, rules_of(ctx, visit.element));
-    let has_opened = || state.account().opening(node).is_some_and(|it| it.at >= visit.gave);
-    let skip = match visit.done.as_deref() {
+/// The condition that has skipped the visit of a guard.
+pub(super) fn skip_at<'a>(ctx: &Ctx<'a>, branch: LocalId, visit: &Visit) -> Option<&'a Expression> {
+    let (node, rules) = (visit.element, rules_of(ctx, visit.element));
+    let has_opened = || ctx.state().account().opening(node).is_some_and(|it| it.at >= visit.gave);
+    match visit.done.as_deref() {
         _ if rules.guarded.is_empty() || visit.left == 0 || visit.region.is_some() => None,
         Some(done) => {
             rules.auto_skip.as_ref().filter(|_| done.automatic == Some(Automatic::Skipped))
         }
         None => element::skip_of(ctx, branch, node).filter(|_| !has_opened()),
-    };
-    let Some(skip) = skip else { return Vec::new() };
+    }
+}
+
+/// Whatever has turned the skip of a task, that task may guard something else that has changed.
+fn of_turned_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    let (state, node) = (ctx.state(), visit.element);
+    let Some(skip) = skip_at(ctx, branch, visit) else { return Vec::new() };
     let changed = rests::changed(state, branch, visit.gave, 0);
     let then = changed.iter().map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null)));
     let skips = |values: &Variables| {

@@ -5,6 +5,7 @@
 
 mod answers;
 pub(crate) mod call_words;
+mod inputs;
 mod outcomes;
 pub(crate) mod verdicts;
 
@@ -13,6 +14,7 @@ use expr::Value;
 
 use self::call_words::{Said, has_call, last_words};
 use super::recount::{self, Retry};
+use super::versions::had_other_terms;
 use super::{Entry, Point, calls, waivers, way, weight, words};
 use crate::approval::{verdict, vote};
 use crate::back::{Spot, rules_of};
@@ -162,9 +164,9 @@ fn unread(
 ) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let reason = Some(told);
-    (!state.is_of_earlier_version(visit) && !waivers::covers(ctx, DebtKind::Word, visit.gave)).then(
-        || Entry { names, retry, reason, ..Entry::new(DebtKind::Word, state, spot, visit.gave) },
-    )
+    (!had_other_terms(ctx, visit) && !waivers::covers(ctx, DebtKind::Word, visit.gave)).then(|| {
+        Entry { names, retry, reason, ..Entry::new(DebtKind::Word, state, spot, visit.gave) }
+    })
 }
 
 /// How a gateway takes the lines for these values, unless work has gone out since it chose.
@@ -184,6 +186,8 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         outcomes::passed_over,
         outcomes::outlived,
         answers::misread,
+        answers::skipped,
+        answers::kept_back,
         answers::forgotten,
         answers::lapsed,
         answers::wants_more,

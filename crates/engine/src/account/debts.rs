@@ -3,6 +3,7 @@
 
 use bpmn::{Approval, ElementIndex, Mode, OnSelf, ReturnStrategy, Threshold};
 
+use super::versions::had_other_terms;
 use super::words::{self, is_approval};
 use super::{Entry, interrupted, waivers, way, weight};
 use crate::RETURN;
@@ -34,10 +35,11 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
             add(DebtKind::Step, id.0.into(), step.users.clone(), Vec::new());
         }
     }
-    // The rules of a later version say nothing about what was decided before it.
-    let Some(done) = done.filter(|_| !state.is_of_earlier_version(visit)) else { return };
+    // New rules say nothing about what was decided before them.
+    let Some(done) = done.filter(|_| !had_other_terms(ctx, visit)) else { return };
     let rules = rules_of(ctx, visit.element);
-    for vote in &visit.decided {
+    // Lines anywhere in a file can name a word.
+    for vote in visit.decided.iter().filter(|_| !state.is_of_earlier_version(visit)) {
         let word = vote.decision.as_deref().filter(|it| is_approval(Some(it)));
         if let Some(word) = word.filter(|it| !words::is_taken(ctx.model, vote.element, it, true)) {
             add(DebtKind::Word, vote.revision, vec![vote.operator.clone()], vec![word.to_owned()]);

@@ -19,6 +19,7 @@ pub(crate) mod own_lines;
 pub(crate) mod rests;
 pub(crate) mod reused;
 mod times;
+mod versions;
 pub(crate) mod skipped;
 pub(crate) mod interrupted;
 pub(crate) mod choices;

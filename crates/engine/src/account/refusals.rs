@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex, OnReject, Throw, Trigger};
 
+use super::versions::had_other_terms;
 use super::{
     Entry, Point, called, calls, can_approve, can_reach, concerns_handler, interrupted, tokens, way,
 };
@@ -173,7 +174,7 @@ fn carried(ctx: &Ctx<'_>, line: Spot, entry: Entry) -> Option<Refusal> {
     let (state, chosen) = (ctx.state(), line.visit(ctx.state()));
     let source = ctx.element(chosen.element);
     let flows = match (&chosen.decision, &source.kind) {
-        _ if state.is_of_earlier_version(chosen) => return None,
+        _ if had_other_terms(ctx, chosen) => return None,
         (Some(choice), _) => &choice.flows,
         (None, ElementKind::BoundaryEvent { .. }) => &source.outgoing,
         (None, _) => return None,

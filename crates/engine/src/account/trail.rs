@@ -135,7 +135,7 @@ impl Trail {
             None => is_result(ctx, name),
         };
         let others = Vec::from_iter(choice.inputs.keys().filter(is_other));
-        let Some(cases) = cases(ctx, spot, choice, &others) else { return true };
+        let cases = cases(ctx, spot, choice, &others);
         let chosen = |inputs: &Variables| {
             route::choose(ctx, spot.branch, visit.element, inputs).ok().flatten().map(|it| it.flows)
         };
@@ -155,16 +155,16 @@ impl Trail {
 }
 
 /// What lines have read, and then the same with each other combination of the results in some variables. Each comes
-/// once more with the refusals that it has taken away. None if the engine does not know which values those can have.
+/// once more with the refusals that it has taken away.
 fn cases(
     ctx: &Ctx<'_>,
     spot: Spot,
     choice: &Decision,
     results: &[&Arc<str>],
-) -> Option<Vec<[Variables; 2]>> {
+) -> Vec<[Variables; 2]> {
     let mut found = vec![[choice.inputs.clone(), choice.inputs.clone()]];
     for name in results {
-        let others = other_values(ctx, spot, name, &choice.inputs[*name])?;
+        let others = other_values(ctx, spot, name, &choice.inputs[*name]);
         let more = found.iter().flat_map(|case| {
             others.iter().map(move |(value, lifts)| {
                 let mut case = case.clone();
@@ -177,11 +177,11 @@ fn cases(
         let more = Vec::from_iter(more.take(CASES_MAX.saturating_sub(found.len())));
         found.extend(more);
     }
-    Some(found)
+    found
 }
 
 /// The values that a result would have after other decisions, each with true if it takes a refusal away.
-fn other_values(ctx: &Ctx<'_>, spot: Spot, name: &str, read: &Value) -> Option<Vec<(Value, bool)>> {
+fn other_values(ctx: &Ctx<'_>, spot: Spot, name: &str, read: &Value) -> Vec<(Value, bool)> {
     let instead_of = |read: &Value, both: [Value; 2], is_refused: bool| {
         Vec::from_iter(both.into_iter().filter(|it| it != read).map(|it| (it, is_refused)))
     };
@@ -196,17 +196,25 @@ fn other_values(ctx: &Ctx<'_>, spot: Spot, name: &str, read: &Value) -> Option<V
                 (Value::Context(all.into()), lifts)
             })
         });
-        return Some(each.collect());
+        return each.collect();
     }
     if name == DECISION {
-        return Some(words(read));
+        return words(read);
     }
     let after = |word| value_after(ctx, spot, name, word);
     match (after(APPROVE).zip(after(REJECT)), read) {
-        (Some(both), _) => Some(instead_of(read, both.clone().into(), both.1 == *read)),
-        (None, Value::Bool(flag)) => Some(vec![(Value::Bool(!flag), false)]),
-        (None, _) => None,
+        (Some(both), _) => instead_of(read, both.clone().into(), both.1 == *read),
+        (None, Value::Bool(flag)) => vec![(Value::Bool(!flag), false)],
+        (None, _) => compared_with(ctx, spot, name).into_iter().map(|it| (it, false)).collect(),
     }
+}
+
+/// The values that the lines of a visit may compare a number or a text with, and one on each side of these.
+fn compared_with(ctx: &Ctx<'_>, spot: Spot, name: &str) -> Vec<Value> {
+    let readers = ctx.model.readers_at(Point::Out(spot.visit(ctx.state()).element)).iter();
+    let own = readers.filter(|it| it.computed.iter().any(|it| &**it == name));
+    let constants = own.flat_map(|it| ctx.model.program(&it.expression).constants()).cloned();
+    constants.chain([Value::from(""), Value::from(i64::MIN), Value::from(i64::MAX)]).collect()
 }
 
 /// What a variable that is made of one task's decision alone is after a word.

@@ -2,14 +2,15 @@
 
 use crate::one_account::Family;
 
-const ASKS: &str = "start s -> a\nuser a who=tom +guarded=amount -> e\nend e outcome=approved";
-const PAYS: &str = "user cfo who=cfo +guarded=amount -> pay\njob pay pays=true -> e
+pub(crate) const ASKS: &str =
+    "start s -> a\nuser a who=tom +guarded=amount -> e\nend e outcome=approved";
+pub(crate) const PAYS: &str = "user cfo who=cfo +guarded=amount -> pay\njob pay pays=true -> e
     end e outcome=paid\nend no outcome=no rejected";
 const VERDICT: &str = "<userTask id=\"a\" quorate:assignee=\"tom\"><extensionElements>\
     <quorate:approval onReject=\"line\"/><quorate:verdict variable=\"ok\"/></extensionElements></userTask>";
-const LATER: &str = "wait 3700000";
+pub(crate) const LATER: &str = "wait 3700000";
 
-fn started(process: &str, called: &str) -> Family {
+pub(crate) fn started(process: &str, called: &str) -> Family {
     let mut family = Family::of(process, called);
     family.members[0].may_stop = true;
     family.caller("start by=ines $amount=100 $owner=\"ann\"");
@@ -18,7 +19,7 @@ fn started(process: &str, called: &str) -> Family {
 
 /// The request has stopped for this reason, and goes on to there once the incident is resolved.
 #[track_caller]
-fn assert_stops(family: &mut Family, reason: &str, then: &str) {
+pub(crate) fn assert_stops(family: &mut Family, reason: &str, then: &str) {
     assert!(family.state().contains(reason), "{}", family.state());
     let incident = family.incident();
     family.caller(&format!("mend #{incident} user=root groups=admin reason=so"));
@@ -232,7 +233,7 @@ fn a_paying_task_has_no_incident_while_somebody_may_pay() {
 }
 
 /// A task whose decision is in `{id}Ok`.
-fn bound(id: &str) -> String {
+pub(crate) fn bound(id: &str) -> String {
     format!(
         "<userTask id=\"{id}\" quorate:assignee=\"{id}\"><extensionElements>\
          <quorate:verdict variable=\"{id}Ok\"/></extensionElements></userTask>"

@@ -10,6 +10,7 @@ use expr::Value;
 
 use super::handed;
 use crate::account::recount::Retry;
+use crate::account::versions::had_other_terms;
 use crate::account::words::{EVERY, is_approval};
 use crate::account::{Entry, called, choices, rests};
 use crate::back::Spot;
@@ -27,7 +28,7 @@ pub(in crate::account) fn withheld(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let source = ctx.element(visit.element);
     let ElementKind::CallActivity(call) = &source.kind else { return None };
-    if call.all_in || state.is_of_earlier_version(visit) {
+    if call.all_in || had_other_terms(ctx, visit) {
         return None;
     }
     let outputs = [&call.outputs, &call.own.outputs, &source.extras().outputs];

@@ -4,13 +4,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Repeat};
+use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, Repeat};
 use expr::Value;
 
-use super::call_words::last_words;
+use super::call_words::{self, last_words};
+use super::inputs::{Answer, Inputs, before};
 use super::{other_lines, unread, verdicts};
+use crate::account::recount::Retry;
 use crate::account::{
-    Entry, Point, called, calls, can_reach, choices, has_effect, interrupted, way, weight, words,
+    Entry, Point, called, calls, can_reach, choices, has_effect, interrupted, trail, way, weight,
+    words,
 };
 use crate::approval::verdict;
 use crate::back::Spot;
@@ -22,93 +25,109 @@ use crate::instance::{DECISION, Decision, Visit};
 use crate::model::Role;
 use crate::{APPROVE, REJECT, is_refusal};
 
-/// What a variable may have meant for the lines that have read it.
+/// What an answer may have meant.
 struct Meaning {
-    name: Arc<str>,
-    /// The id of the node, if the variable has the answers of all.
-    node: Option<Arc<str>>,
+    answer: Answer,
     value: Value,
-    /// The word for yes that they have read instead. None if they had no answer.
-    word: Option<String>,
     /// Its value after a refusal.
     refusal: Value,
 }
 
+impl Meaning {
+    fn is_missing(&self) -> bool {
+        self.answer.value == Value::Null
+    }
+
+    /// The debt of a visit that has left out a guard for it.
+    fn debt(&self, ctx: &Ctx<'_>, spot: Spot, what: &str, retry: Option<Retry>) -> Option<Entry> {
+        let Answer { name, node, value, .. } = &self.answer;
+        let (named, why) = match value {
+            Value::String(word) => (
+                word,
+                format!(
+                    "they ask for another word for yes than `{word}` (if the two differ, list both in `words`)"
+                ),
+            ),
+            _ => (name, format!("{} has no answer", node.as_ref().unwrap_or(name))),
+        };
+        unread(ctx, spot, vec![named.to_string()], format!("{what} only because {why}"), retry)
+    }
+}
+
 /// The debt of such lines, once the flow has come to work or an end that lies behind the guard.
 pub(super) fn misread(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
-    let visit = spot.visit(ctx.state());
-    let choice = visit.decision.as_ref()?;
-    let node = &ctx.element(visit.element).id;
-    meanings(ctx, spot, choice).into_iter().find_map(|meaning| {
-        let guard = &ctx.element(left_out(ctx, spot, choice, &meaning)?).id;
-        let name = &meaning.name;
-        let why = match &meaning.word {
-            Some(word) => format!("they ask for another word for yes than `{word}` (if the two differ, list both in `words`)"),
-            None => format!("{} has no answer", meaning.node.as_ref().unwrap_or(name)),
-        };
-        let told = format!("the lines of {node} have left out {guard} only because {why}");
-        let retry = other_lines(ctx, spot, &with(ctx, visit, choice, name, &meaning.value));
-        unread(ctx, spot, vec![meaning.word.unwrap_or_else(|| name.to_string())], told, Some(retry))
+    let (definition, visit) = (ctx.model.definition(), spot.visit(ctx.state()));
+    let (choice, source) = (visit.decision.as_ref()?, ctx.element(visit.element));
+    let inputs = Inputs::of_lines(ctx, spot, choice);
+    let conditions =
+        source.outgoing.iter().filter_map(|it| definition.flow(*it).condition.as_ref());
+    meanings(ctx, &inputs, conditions.collect()).into_iter().find_map(|meaning| {
+        let guard = &ctx.element(left_out(ctx, (spot, choice), &inputs, &meaning)?).id;
+        let retry = other_lines(ctx, spot, &inputs.with(ctx, &meaning.answer, &meaning.value));
+        let what = format!("the lines of {} have left out {guard}", source.id);
+        meaning.debt(ctx, spot, &what, Some(retry))
     })
 }
 
-fn meanings(ctx: &Ctx<'_>, spot: Spot, choice: &Decision) -> Vec<Meaning> {
-    let (definition, element) = (ctx.model.definition(), spot.visit(ctx.state()).element);
-    let conditions = || {
-        let flows = ctx.element(element).outgoing.iter();
-        flows.filter_map(|it| definition.flow(*it).condition.as_ref())
+/// The same for a guard that is skipped.
+pub(super) fn skipped(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let (node, skip) = (visit.element, choices::skip_at(ctx, spot.branch, visit)?);
+    ctx.model.read_by(skip).find(|it| trail::is_result(ctx, it))?;
+    let inputs = Inputs::of_skip(ctx, spot, skip)?;
+    let later = way::since(ctx.model.definition(), state, visit);
+    let is_passed =
+        later.iter().all(|it| it.element != node) && later.iter().any(|it| is_goal(ctx, it));
+    let is_asked = |it: &&Meaning| {
+        let values = inputs.with(ctx, &it.answer, &it.value);
+        !(it.is_missing() && expects_null(ctx, inputs.formulas(ctx).into_iter().chain([skip])))
+            && evaluate::condition_with(ctx, spot.branch, skip, &values) == Ok(false)
     };
-    let texts = conditions().flat_map(|it| ctx.model.program(it).texts());
+    let all = if is_passed { meanings(ctx, &inputs, vec![skip]) } else { Vec::new() };
+    // `autoSkip` leaves out no task that the flow has gone back to.
+    let retry = visit.done.is_none().then_some(Retry::Impossible);
+    let what = format!("the rules of {} have skipped it", ctx.element(node).id);
+    all.iter().find(is_asked)?.debt(ctx, spot, &what, retry)
+}
+
+fn expects_null<'a>(ctx: &Ctx<'_>, all: impl IntoIterator<Item = &'a Expression>) -> bool {
+    all.into_iter().any(|it| ctx.model.program(it).constants().any(|it| *it == Value::Null))
+}
+
+/// `conditions` are those that have the inputs.
+fn meanings<'a>(ctx: &Ctx<'a>, inputs: &Inputs, conditions: Vec<&'a Expression>) -> Vec<Meaning> {
+    let all = conditions.into_iter().chain(inputs.formulas(ctx));
+    let texts = all.flat_map(|it| ctx.model.program(it).texts());
     let asked = BTreeSet::from_iter(texts.filter(|it| words::is_yes(it)));
     let mut found = Vec::new();
-    for name in BTreeSet::from_iter(choices::read_at(ctx, element)) {
-        let read = choice.inputs.get(name).unwrap_or(&Value::Null);
-        if *read == Value::Null {
-            let bound = verdicts::of_unanswered(ctx, &before(ctx, spot), name);
-            found.extend(bound.into_iter().map(|[value, refusal]| Meaning {
-                name: name.clone(),
-                node: None,
-                value,
-                word: None,
-                refusal,
-            }));
-        }
-        // Each answer, with the id of its node if the variable has those of all nodes.
-        let answers = match read {
-            Value::Context(all) if &**name == DECISIONS => {
-                Vec::from_iter(all.iter().map(|it| (Some(it.0), it.1)))
-            }
-            _ => vec![(None, read)],
-        };
-        for (node, answer) in answers.into_iter().filter(|_| !asked.is_empty()) {
-            let word = match answer {
-                Value::String(word) if !asked.contains(&**word) && words::is_yes(word) => {
-                    Some(word.to_string()).filter(|_| is_word(ctx, name))
+    for answer in inputs.answers() {
+        let Answer { spot, name, node, value } = &answer;
+        let instead = |it: &str| [it, REJECT].map(Value::from);
+        let mut others = Vec::new();
+        match value {
+            Value::Null => {
+                if node.is_none() {
+                    others = verdicts::of_unanswered(ctx, &before(ctx, *spot), name);
                 }
-                _ => None,
-            };
-            if word.is_none() && !(*answer == Value::Null && was_asked(ctx, spot, name, node)) {
-                continue;
-            }
-            let with = |other: &str| match (read, node) {
-                (Value::Context(all), Some(node)) => {
-                    let mut all = all.as_ref().clone();
-                    all.insert(node.clone(), other.into());
-                    Value::Context(all.into())
+                if !asked.is_empty() && was_asked(ctx, *spot, name, node.as_ref()) {
+                    others.extend(asked.iter().map(|it| instead(it)));
                 }
-                _ => other.into(),
-            };
-            let others = asked
-                .iter()
-                .filter(|it| !word.as_ref().is_some_and(|word| differ(ctx, [word, it])));
-            found.extend(others.map(|other| Meaning {
-                name: name.clone(),
-                node: node.cloned(),
-                value: with(other),
-                word: word.clone(),
-                refusal: with(REJECT),
-            }));
+            }
+            Value::String(word)
+                if !asked.is_empty()
+                    && !asked.contains(&**word)
+                    && words::is_yes(word)
+                    && is_word(ctx, name) =>
+            {
+                others.extend(
+                    asked.iter().filter(|it| !differ(ctx, [word, it])).map(|it| instead(it)),
+                );
+            }
+            _ => {}
         }
+        let meaning =
+            |[value, refusal]: [Value; 2]| Meaning { answer: answer.clone(), value, refusal };
+        found.extend(others.into_iter().map(meaning));
     }
     found
 }
@@ -118,14 +137,6 @@ fn differ(ctx: &Ctx<'_>, both: [&str; 2]) -> bool {
     let is_task = |it: &ElementIndex| matches!(ctx.element(*it).kind, ElementKind::UserTask(_));
     let lists = |task, word: &str| words::are_listed(ctx.model, task).any(|it| it == word);
     choices::all(ctx).filter(is_task).any(|task| both.iter().all(|it| lists(task, it)))
-}
-
-/// The visits that stand up to one, without those for other items.
-fn before<'c>(ctx: &'c Ctx<'_>, spot: Spot) -> Vec<&'c Visit> {
-    let (state, at) = (ctx.state(), spot.visit(ctx.state()).gave);
-    let own = state.way().into_iter().filter(|it| !state.is_of_another_item(it.0, spot.branch));
-    let visits = own.map(|(branch, index)| Spot { branch, index }.visit(state));
-    visits.filter(|it| it.gave <= at).collect()
 }
 
 /// True for a variable that holds the word of a decision, of this instance or of its caller.
@@ -180,32 +191,36 @@ fn has_people(ctx: &Ctx<'_>, visit: &Visit) -> bool {
 /// The guard to which the lines lead with that meaning, if the flow has passed it and nobody has stood in for it.
 fn left_out(
     ctx: &Ctx<'_>,
-    spot: Spot,
-    choice: &Decision,
+    (spot, choice): (Spot, &Decision),
+    read: &Inputs,
     meaning: &Meaning,
 ) -> Option<ElementIndex> {
     let (definition, visit) = (ctx.model.definition(), spot.visit(ctx.state()));
-    let with = |value: &Value| with(ctx, visit, choice, &meaning.name, value);
+    let with = |value: &Value| read.with(ctx, &meaning.answer, value);
     let chosen = |inputs: &Variables| {
         route::choose(ctx, spot.branch, visit.element, inputs).ok().flatten().map(|it| it.flows)
     };
     let inputs = with(&meaning.value);
     // A condition that holds only for what was read is drawn for it.
-    let is_drawn = choice.flows.iter().any(|it| {
+    let is_closed = |it: &FlowIndex| {
         route::is_open(ctx, spot.branch, *it, &inputs, &mut Variables::new()) == Ok(false)
-    });
+    };
+    let is_drawn = match meaning.answer.spot == spot {
+        true => choice.flows.iter().any(is_closed),
+        false => meaning.is_missing() && expects_null(ctx, read.formulas(ctx)),
+    };
     let guards = choices::guards_for(ctx, spot.branch, visit, &inputs);
     if guards.is_empty() || is_drawn {
         return None;
     }
     // A missing answer may be meant to go the way of a refusal.
     let is_refused =
-        meaning.word.is_none() && chosen(&with(&meaning.refusal)).as_ref() == Some(&choice.flows);
+        meaning.is_missing() && chosen(&with(&meaning.refusal)).as_ref() == Some(&choice.flows);
     let later = way::since(definition, ctx.state(), visit);
     let taken = choice.flows.iter().map(|it| Point::In(definition.flow(*it).target));
     let ahead = can_reach(definition, taken, Some(visit.element));
     let stands_in = |it: &Visit| {
-        meaning.word.is_none()
+        meaning.is_missing()
             && ahead.contains(&Point::In(it.element))
             && !way::is_plain_task(ctx.element(it.element))
             && interrupted::has_approved(ctx, it)
@@ -213,50 +228,32 @@ fn left_out(
     let is_passed = |guard: &ElementIndex| {
         let behind = can_reach(definition, [Point::Out(*guard)], Some(visit.element));
         let is_behind = |it: &Visit| behind.contains(&Point::In(it.element));
-        let is_goal = |it: &Visit| {
-            let source = ctx.element(it.element);
-            (has_effect(source) && source.extras().pays != Some(false))
-                || matches!(&source.kind, ElementKind::EndEvent(end) if !end.rejected)
-        };
         later.iter().any(|it| {
             calls::leads_to_payment(ctx, it.element)
-                || (!is_refused && is_behind(it) && is_goal(it))
+                || (!is_refused && is_behind(it) && is_goal(ctx, it))
         }) && !later.iter().any(|it| !is_behind(it) && stands_in(it))
     };
     guards.into_iter().find(is_passed)
 }
 
-/// All that lines have read, with another value for one variable.
-fn with(
-    ctx: &Ctx<'_>,
-    visit: &Visit,
-    choice: &Decision,
-    name: &Arc<str>,
-    value: &Value,
-) -> Variables {
-    let mut inputs = choice.inputs.clone();
-    // What has a value only since then was not there to read.
-    for it in choices::read_at(ctx, visit.element) {
-        if ctx.state().changed_at(it) > visit.gave.max(visit.left) {
-            inputs.entry(it.clone()).or_insert(Value::Null);
-        }
-    }
-    inputs.insert(name.clone(), value.clone());
-    inputs
+fn is_goal(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let source = ctx.element(visit.element);
+    (has_effect(source) && source.extras().pays != Some(false))
+        || matches!(&source.kind, ElementKind::EndEvent(end) if !end.rejected)
 }
 
 /// The debt of lines before a payment that have found a verdict unset, if the last answer was a refusal, and they
 /// would have turned that away.
 pub(super) fn forgotten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let choice = visit.decision.as_ref()?;
-    let mut unset = choices::read_at(ctx, visit.element)
-        .filter(|it| choice.inputs.get(*it).is_none_or(|it| *it == Value::Null));
-    let (name, inputs) = unset.find_map(|name| {
-        let refusal = verdicts::last_refusal(ctx, &before(ctx, spot), name)?;
-        let inputs = with(ctx, visit, choice, name, &refusal);
+    let inputs = Inputs::of_lines(ctx, spot, visit.decision.as_ref()?);
+    let mut unset =
+        inputs.answers().into_iter().filter(|it| it.value == Value::Null && it.node.is_none());
+    let (name, inputs) = unset.find_map(|answer| {
+        let refusal = verdicts::last_refusal(ctx, &before(ctx, answer.spot), &answer.name)?;
+        let inputs = inputs.with(ctx, &answer, &refusal);
         let other = choices::would_take(ctx, spot.branch, visit, Some(&inputs));
-        (!other.is_empty()).then_some((name, inputs))
+        (!other.is_empty()).then_some((answer.name, inputs))
     })?;
     let later = way::since(ctx.model.definition(), state, visit);
     let node = &ctx.element(visit.element).id;
@@ -271,30 +268,85 @@ pub(super) fn forgotten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
 }
 
 /// The debt of lines at which an approval outvotes a refusal, although it was for other values and its task was left
-/// out since.
+/// out since, or although it stood in for a task that was asked again.
 pub(super) fn lapsed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let choice = visit.decision.as_ref().filter(|_| state.account().has_refusal())?;
-    choice.inputs.keys().find(|it| ctx.model.verdicts().contains(&***it))?;
-    let earlier = before(ctx, spot);
-    let last_of = |name: &str| {
-        let binds = |it: &&&Visit| verdict::name(ctx.element(it.element)) == Some(name);
-        earlier.iter().filter(binds).max_by_key(|it| it.gave)
+    let (inputs, mut earlier) = (Inputs::of_lines(ctx, spot, choice), before(ctx, spot));
+    earlier.sort_by_key(|it| it.gave);
+    let source_of = |answer: Answer| {
+        let has_given = |it: &&&Visit| match &answer.node {
+            Some(node) => *ctx.element(it.element).id == **node,
+            None => verdict::name(ctx.element(it.element)) == Some(&answer.name),
+        };
+        let source = *earlier.iter().rfind(has_given)?;
+        Some((is_refusal(state.decision_at(source)?), source, answer))
     };
-    let is_refused = |name: &Arc<str>| {
-        last_of(name).is_some_and(|it| state.decision_at(it).is_some_and(is_refusal))
-    };
-    choice.inputs.keys().find(|it| is_refused(it))?;
-    choices::lapsed(ctx, Some(spot.branch)).into_iter().find_map(|node| {
-        let (name, refusal) = verdict::variable(ctx.element(node), REJECT)?;
-        last_of(&name).filter(|it| it.element == node && choice.inputs.contains_key(&name))?;
-        let inputs = with(ctx, visit, choice, &name, &refusal);
+    let (refusals, approvals): (Vec<_>, Vec<_>) =
+        inputs.answers().into_iter().filter_map(source_of).partition(|it| it.0);
+    refusals.first()?;
+    let outdated = choices::lapsed(ctx, Some(spot.branch));
+    approvals.into_iter().find_map(|(_, source, answer)| {
+        let why = match answer.node.is_none() && outdated.contains(&source.element) {
+            true => "was for other values",
+            false => {
+                is_replaced(ctx, source, &earlier).then_some("stood in for an earlier round")?
+            }
+        };
+        let refusal = match answer.node {
+            Some(_) => REJECT.into(),
+            None => verdict::variable(ctx.element(source.element), REJECT)?.1,
+        };
+        let inputs = inputs.with(ctx, &answer, &refusal);
         choices::would_take(ctx, spot.branch, visit, Some(&inputs)).first()?;
-        let [node, own] = [node, visit.element].map(|it| &ctx.element(it).id);
-        let told =
-            format!("the approval of {node} was for other values, and outvotes a refusal at {own}");
-        unread(ctx, spot, vec![name.to_string()], told, Some(other_lines(ctx, spot, &inputs)))
+        let [node, own] = [source, visit].map(|it| &ctx.element(it.element).id);
+        let told = format!("the approval of {node} {why}, and outvotes a refusal at {own}");
+        unread(
+            ctx,
+            spot,
+            vec![answer.name.to_string()],
+            told,
+            Some(other_lines(ctx, spot, &inputs)),
+        )
     })
+}
+
+/// True if only an event of another task leads to a visit, and that task has come again since.
+fn is_replaced(ctx: &Ctx<'_>, deputy: &Visit, visits: &[&Visit]) -> bool {
+    let mut later = visits.iter().filter(|it| it.gave > deputy.gave).map(|it| it.element);
+    later.any(|task| {
+        let leads_there = |from: Vec<Point>| {
+            can_reach(ctx.model.definition(), from, Some(task)).contains(&Point::In(deputy.element))
+        };
+        leads_there(ctx.element(task).boundary.iter().map(|it| Point::In(*it)).collect())
+            && !leads_there(vec![Point::Out(task)])
+    })
+}
+
+/// The debt of lines that ask for a word which a call before them has ended with, and has not handed back.
+pub(super) fn kept_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let choice = visit.decision.as_ref().filter(|_| ctx.model.has_calls())?;
+    choices::read_at(ctx, visit.element).find(|it| &***it == DECISION)?;
+    let path = &state.branch(spot.branch).path[..=spot.index];
+    let call = path.iter().rfind(|it| !it.called.is_empty() || state.decision_at(it).is_some())?;
+    let said = |there: &Ctx<'_>| super::variables(there).get(DECISION).map(Value::to_text);
+    let word = called::inside(ctx, *call.called.last()?, said)??;
+    if words::is_yes(&word) || is_refusal(&word) || call_words::is_handed_back(ctx, call) {
+        return None;
+    }
+    let mut inputs = choice.inputs.clone();
+    inputs.insert(DECISION.into(), word.as_str().into());
+    let names_it = |flow: &FlowIndex| {
+        let condition = ctx.model.definition().flow(*flow).condition.as_ref();
+        condition.is_some_and(|it| ctx.model.program(it).texts().any(|it| it == word))
+    };
+    choices::would_take(ctx, spot.branch, visit, Some(&inputs)).into_iter().find(names_it)?;
+    let [call, own] = [call, visit].map(|it| &ctx.element(it.element).id);
+    let told = format!(
+        "{call} has not handed back `{word}`, which the lines of {own} ask for (for new requests, map decision at the call)"
+    );
+    unread(ctx, spot, vec![word], told, Some(other_lines(ctx, spot, &inputs)))
 }
 
 /// The debt of a loop that has reached its maximum with a word that asks for one more round, and that no line reads.

@@ -126,6 +126,10 @@ fn hands_back<'m>(ctx: &Ctx<'m>, visit: &Visit) -> Option<Handing<'m>> {
     }
 }
 
+pub(super) fn is_handed_back(ctx: &Ctx<'_>, call: &Visit) -> bool {
+    hands_back(ctx, call).is_some()
+}
+
 /// None for a copy if nobody has decided in the called instance, and it has not set the variable.
 fn word_of_call(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
     let handing = hands_back(ctx, visit)?;

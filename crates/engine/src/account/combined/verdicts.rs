@@ -16,7 +16,7 @@ use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate;
+use crate::data::{computed, evaluate};
 use crate::element::event_sub_process;
 use crate::element::handler::{self, Phase};
 use crate::instance::{Holder, Instance, Transition, Visit, is_digest};
@@ -150,6 +150,12 @@ pub(super) fn of_unanswered(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> Vec
     approvals.into_iter().zip(refusals).chain(first).map(Into::into).collect()
 }
 
+/// True if an event has ended the last of these visits that was to set a variable.
+pub(super) fn lacks_answer(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> bool {
+    let last = visits.iter().rfind(|it| is_asked(ctx, it, name) || sets(ctx, it, name));
+    last.is_some_and(|it| is_owed(ctx, it, name))
+}
+
 /// The value of the last answer at these visits, if that is a refusal, and the variable was to be set again since.
 pub(super) fn last_refusal(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> Option<Value> {
     let says = visits.iter().flat_map(|it| says_at(ctx, it, name));
@@ -183,7 +189,8 @@ fn is_asked(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     is_owed(ctx, visit, name) || !says_at(ctx, visit, name).is_empty()
 }
 
-/// True if a variable still has the approval of another task or of the start, although an event has ended its task.
+/// True if a variable still has the approval of another task or of the start, although an event has ended its task, or
+/// one that a person has sent elsewhere than behind that event.
 /// Somebody who has approved since may have sent the same value again.
 fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> bool {
     let state = ctx.state();
@@ -196,7 +203,15 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
         choices::all(ctx).filter_map(|it| verdict::variable(ctx.element(it), REJECT));
     let is_by_vote = |it: &Transition| Some(it.revision) == vote && binds(ctx, it.element, name);
     let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
-    let mut since = way.filter(|it| it.gave > undecided.at);
+    let since = Vec::from_iter(way.filter(|it| it.gave > undecided.at));
+    let has_sent_it = |it: &&Visit| {
+        it.decided.iter().any(|it| Some(it.revision) == vote) && !binds(ctx, it.element, name)
+    };
+    let is_sent_elsewhere = || {
+        state.was_set_by_person(name)
+            && stored.is_some_and(|it| bound_values(ctx, name, APPROVE).contains(it))
+            && !since.iter().any(has_sent_it)
+    };
     let is_by_error = |pair: &[Visit]| {
         state.account().broken_off(&pair[0]).is_some_and(|it| it.is_by_error)
             && (undecided.at..=pair[1].left).contains(&state.changed_at(name))
@@ -208,10 +223,11 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
             .visits_that_stand()
             .iter()
             .any(|it| it.1.gave > undecided.at && sets(ctx, it.1, name))
-        && !since.any(|it| is_deputy(ctx, it, name))
+        && !since.iter().any(|it| is_deputy(ctx, it, name))
         && (!state.has_changed_since_start(name)
             || writer(ctx, name).is_some()
             || state.decisions().iter().any(is_by_vote)
+            || is_sent_elsewhere()
             || pairs.any(is_by_error))
 }
 
@@ -307,7 +323,8 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
         if inner.is_empty()
             || (!state.forks_at(visit) && (visit.done.is_some() || sets(ctx, visit, name)))
         {
-            let says = says_at(ctx, visit, name).into_iter();
+            let instead = said_for_task(ctx, &path[..=index], name).filter(|_| !is_around);
+            let says = says_at(ctx, visit, name).into_iter().chain(instead);
             let has_deputy =
                 !is_around && path[index + 1..].iter().any(|it| is_deputy(ctx, it, name));
             found.extend(
@@ -324,6 +341,16 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
         }
     }
     settle(ctx, found, has_runs)
+}
+
+/// The refusal that the script at the end of a path has written for a task which an event has ended.
+fn said_for_task(ctx: &Ctx<'_>, path: &[Visit], name: &str) -> Option<Say> {
+    let (script, earlier) = path.split_last().filter(|it| sets(ctx, it.0, name))?;
+    let anew = computed::anew(ctx, Instance::ROOT_BRANCH, script.element, &Variables::new())?;
+    let value = anew.gives.ok().filter(|_| anew.read.is_empty())?.remove(name)?;
+    (lacks_answer(ctx, &Vec::from_iter(earlier), name)
+        && bound_values(ctx, name, REJECT).contains(&value))
+    .then_some(Say { rank: Rank::Refusal(Weight::Ends, true), value, at: script.gave })
 }
 
 /// False if a completion condition says how many are enough.

@@ -7,6 +7,7 @@ use expr::Value;
 
 use super::{Cause, Names, Recount, Retry, began_at, can_choose_again, is_over};
 use crate::account::choices::{self, LeftOut};
+use crate::account::versions::had_other_terms;
 use crate::account::way::is_decision;
 use crate::account::{
     Entry, Point, calls, can_approve, can_reach, has_effect, interrupted, waivers,
@@ -307,7 +308,7 @@ impl Recount<'_, '_> {
         retry: impl FnOnce() -> Option<Retry>,
     ) -> Option<Entry> {
         let (state, visit) = (self.ctx.state(), spot.visit(self.ctx.state()));
-        if !self.judged.contains(&spot) || state.is_of_earlier_version(visit) {
+        if !self.judged.contains(&spot) || had_other_terms(self.ctx, visit) {
             return None;
         }
         let names = read.iter().filter(|it| self.count.other.contains_key(*it));

@@ -8,6 +8,7 @@ use expr::Value;
 
 use crate::account::shared_lines::has_fallen_through;
 use crate::account::trail::Trail;
+use crate::account::versions::had_other_terms;
 use crate::account::{Entry, Point, rests};
 use crate::approval::verdict;
 use crate::back::Spot;
@@ -68,7 +69,7 @@ pub(super) fn readings(ctx: &Ctx<'_>) -> Vec<Reading> {
         let seen = index + usize::from(visit.done.is_some() || !state.forks_at(visit));
         let (entry, exit) = ((Point::In(visit.element), index), (Point::Out(visit.element), seen));
         for (at, visits) in [entry].into_iter().chain(is_left.then_some(exit)) {
-            let is_old = visit.decision.is_some() && state.is_of_earlier_version(visit);
+            let is_old = visit.decision.is_some() && had_other_terms(ctx, visit);
             if is_old || !ctx.model.readers_at(at).is_empty() {
                 found.push(Reading { spot, at, last: state.results_before(branch, visits) });
             }
@@ -121,8 +122,8 @@ pub(super) fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) 
         let (Some(choice), Point::Out(_), false) = (&visit.decision, at, is_spent) else {
             continue;
         };
-        // The lines of an earlier version can't be evaluated any more.
-        let is_old = state.is_of_earlier_version(visit)
+        // Lines that a migration has replaced can't be evaluated any more.
+        let is_old = had_other_terms(ctx, visit)
             && [DECISION, DECISIONS].iter().any(|name| choice.inputs.contains_key(*name));
         let is_shared = || {
             let reading = trail.conditions(ctx.model.readers_at(*at), |it| it.reads(node, is_last));

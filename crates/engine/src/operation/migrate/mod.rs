@@ -15,6 +15,7 @@ use bpmn::{ElementKind, OnReject};
 pub use self::mapping::Migration;
 use self::objections::Objections;
 use self::waits::Versions;
+pub(crate) use self::waits::words;
 use super::dispatch;
 use crate::approval::vote;
 use crate::ctx::{Ctx, OnFailure};
@@ -81,6 +82,9 @@ pub(crate) fn step(
         Ok(())
     })?;
     check_result(&model, &second).map_err(refusal)?;
+    let migrated =
+        Ctx::new(&model, ctx.library, &second.after, ctx.now, ctx.limits, stepper.command);
+    objections.check_debts(&migrated).map_err(refusal)?;
     let ahead =
         |model, state| crate::ahead(model, ctx.library, state, None, ctx.now, ctx.limits).ok();
     let ways = [ahead(ctx.model, before), ahead(&model, &second.after)];

@@ -6,10 +6,11 @@ use bpmn::{ElementIndex, OnReject};
 
 use super::waits::Versions;
 use super::waived::ahead::{asks, is_approved};
-use crate::account::{self, Point, can_approve, words};
+use crate::account::{self, Point, can_approve, last_check, words};
 use crate::approval::vote;
 use crate::back::rules_of;
 use crate::ctx::Ctx;
+use crate::event::DebtKind;
 use crate::model::readers::{self, Carrier};
 use crate::{ActivityState, Instance, Way, is_refusal};
 
@@ -19,6 +20,8 @@ pub(super) struct Objections {
     words: Vec<(ElementIndex, String)>,
     /// The nodes whose refusals stand.
     standing: Vec<ElementIndex>,
+    /// What else the last check misses, each with its reason.
+    debts: Vec<((DebtKind, u64), String)>,
 }
 
 impl Objections {
@@ -31,7 +34,22 @@ impl Objections {
         });
         let words = decided.chain(open).filter(|it| !words::is_yes(&it.1)).collect();
         let standing = account::refusals::standing(ctx, None);
-        Self { words, standing: standing.iter().map(|it| it.entry.element).collect() }
+        let standing = standing.iter().map(|it| it.entry.element).collect();
+        let debts =
+            last_check::missing(ctx, None).into_iter().filter(|it| it.kind != DebtKind::Refusal);
+        Self { words, standing, debts: debts.map(|it| ((it.kind, it.id), it.told(ctx))).collect() }
+    }
+
+    /// The last check must miss as much in the new version, which `ctx` has.
+    pub(super) fn check_debts(&self, ctx: &Ctx<'_>) -> Result<(), String> {
+        let kept =
+            BTreeSet::from_iter(last_check::missing(ctx, None).iter().map(|it| (it.kind, it.id)));
+        match self.debts.iter().find(|it| !kept.contains(&it.0)) {
+            Some((_, told)) => Err(format!(
+                "{told}, and the new version would forget that; reroute the instance to before that node first"
+            )),
+            None => Ok(()),
+        }
     }
 
     /// `ways` are the ways ahead in the old and in the new version, if they are known.

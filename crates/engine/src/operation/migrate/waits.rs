@@ -273,7 +273,7 @@ fn written(text: &Text) -> &str {
 }
 
 /// A part of a file in words that two versions can compare: without the places of things.
-pub(super) fn words(part: &dyn std::fmt::Debug) -> String {
+pub(crate) fn words(part: &dyn std::fmt::Debug) -> String {
     let mut text = format!("{part:?}");
     for (opens, closes) in [("SourcePosition {", '}'), ("ElementIndex(", ')')] {
         let mut pieces = text.split(opens);

@@ -18,6 +18,8 @@ pub struct Shelf {
     pub level: Option<u32>,
     /// The version that instances are migrated to.
     pub next: Option<Arc<engine::Model>>,
+    /// The versions that it has left.
+    pub earlier: Vec<(engine::DefinitionRef, Arc<engine::Model>)>,
     /// The instances of a family, with their models.
     pub family: Vec<(Arc<engine::Model>, engine::Instance)>,
     /// The process `child`, also before it has an instance.
@@ -83,7 +85,8 @@ impl Library for Shelf {
         let member = self.family.iter().find(|(_, it)| it.definition() == definition);
         let child = self.child.clone().filter(|_| &*definition.key == "child");
         let inner = self.inner.clone().filter(|_| &*definition.key == "inner");
-        member.map(|(model, _)| model.clone()).or(child).or(inner).or(self.next.clone())
+        let earlier = self.earlier.iter().find(|it| it.0 == *definition).map(|it| it.1.clone());
+        member.map(|(model, _)| model.clone()).or(earlier).or(child).or(inner).or(self.next.clone())
     }
 
     fn instance(&self, key: engine::Key) -> Option<engine::Instance> {

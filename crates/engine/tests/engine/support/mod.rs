@@ -179,6 +179,7 @@ impl Driver {
     /// Moves the instance to a next version.
     pub fn migrate(&mut self, model: Arc<Model>) -> Result<Step, Rejection> {
         self.library.next = Some(model);
+        self.library.earlier.push((self.instance.definition().clone(), self.model.clone()));
         let version = self.instance.definition().version + 1;
         self.govern(InstanceAction::Migrate(engine::Migration {
             version,

@@ -1,0 +1,158 @@
+//! No script, skip, deputy or bystander lends a task an answer that its people have not given.
+
+use crate::unread_answers::{ASKS, LATER, PAYS, assert_stops, bound, started};
+
+/// A task `law` whose timer leads to the same place as its decision.
+fn law_before(next: &str) -> String {
+    format!("{}\nflow law -> {next}\nboundary t on=law duration=PT1H -> {next}", bound("law"))
+}
+
+#[test]
+fn a_script_leaves_out_no_guard_for_a_missing_answer_or_another_yes() {
+    for (answer, act, reason) in [
+        ("lawOk=true", LATER, "lawOk has no answer"),
+        ("decisions.law=\"approve\"", LATER, "law has no answer"),
+        ("decision=\"approved\"", "complete law user=law", "another word for yes than `approve`"),
+    ] {
+        let process = |limit: u32| {
+            format!(
+                "start s -> law\n{}\neval n do=={answer} result=yes -> m
+                eval m do==yes~and~amount>{limit} result=large -> x
+                xor x -> cfo [= large], pay [= not(large)]\n{PAYS}",
+                law_before("n")
+            )
+        };
+        let mut family = started(&process(10), ASKS);
+        family.caller(act);
+        assert_stops(&mut family, reason, "cfo");
+
+        let mut family = started(&process(1000), ASKS);
+        family.caller(act);
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+#[test]
+fn a_skip_leaves_out_no_guard_for_them() {
+    let process = |skip: &str| {
+        let cfo = PAYS.replace("+guarded=amount", &format!("+guarded=amount +autoSkip=={skip}"));
+        format!("start s -> law\n{}\n{cfo}", law_before("cfo"))
+    };
+    let mut family = started(&process("lawOk!=true~or~amount<10"), ASKS);
+    family.caller(LATER);
+    assert_stops(&mut family, "have skipped it only because lawOk has no answer", "cfo");
+
+    let mut family = started(&process("decision!=\"approved\""), ASKS);
+    family.caller("complete law user=law");
+    assert_stops(&mut family, "another word for yes than `approve`", "cfo");
+
+    for meant in ["lawOk=null", "lawOk!=true~or~amount<1000", "lawOk!=false"] {
+        let mut family = started(&process(meant), ASKS);
+        family.caller(LATER);
+        assert_eq!(family.state(), "pay", "{meant}");
+    }
+}
+
+#[test]
+fn a_deputy_of_an_earlier_round_outvotes_no_refusal() {
+    for choice in [
+        "xor g -> fin [= lawOk = true or depOk = true], no default",
+        "xor g -> fin [= decisions.law = \"approve\" or decisions.dep = \"approve\"], no default",
+        "eval g do==lawOk=true~or~depOk=true result=ok -> h\nxor h -> fin [= ok], no default",
+    ] {
+        let process = format!(
+            "start s -> law\n{}\nflow law -> g\nboundary t on=law duration=PT1H -> dep\n{}\nflow dep -> g
+            {choice}\n{}\nflow fin -> y\nxor y -> pay [= finOk], law default
+            job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
+            bound("law"),
+            bound("dep"),
+            bound("fin")
+        );
+        let second_round = |word: &str| {
+            let mut family = started(&process, ASKS);
+            family.caller(&format!(
+                "{LATER}; complete dep user=dep; complete fin user=fin decision=reject"
+            ));
+            family.caller(&format!("complete law user=law decision={word}; complete fin user=fin"));
+            family
+        };
+        assert_stops(&mut second_round("reject"), "stood in for an earlier round", "rejected no");
+        assert_eq!(second_round("approve").state(), "pay");
+    }
+}
+
+#[test]
+fn nobody_writes_the_approval_of_a_task_that_times_out() {
+    let process = format!(
+        "start s -> a\nuser a who=tom -> law\n{}\nxor x -> pay [= lawOk = true], cfo default\n{PAYS}",
+        law_before("x")
+    );
+    for acts in [
+        "complete a user=tom $lawOk=true",
+        "complete a user=tom; delegate law user=law to=kim; give-back law user=kim $lawOk=true",
+        "return a user=tom to=initiator; complete s user=ines $lawOk=true; complete a user=tom",
+    ] {
+        let mut family = started(&process, ASKS);
+        family.caller(&format!("{acts}; {LATER}"));
+        assert_eq!(family.state(), "cfo", "{acts}");
+    }
+}
+
+#[test]
+fn the_refusal_that_a_timer_writes_outlasts_an_approval_beside_it() {
+    let process = format!(
+        "start s -> f\nand f -> law, fin\n{}\nflow law -> m\nboundary t on=law duration=PT1H -> n
+        eval n do==false result=lawOk -> m\nxor m -> j\n{}\nflow fin -> j\nand j -> x
+        xor x -> pay [= lawOk], no default\njob pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
+        bound("law"),
+        bound("fin").replace("finOk", "lawOk")
+    );
+    let fin = "complete fin user=fin";
+    for (acts, state) in [
+        (format!("{LATER}; {fin}"), "rejected no"),
+        (format!("{fin}; {LATER}"), "rejected no"),
+        (format!("complete law user=law; {fin}"), "pay"),
+    ] {
+        let mut family = started(&process, ASKS);
+        family.caller(&acts);
+        assert_eq!(family.state(), state);
+    }
+}
+
+#[test]
+fn a_call_keeps_back_no_word_that_the_lines_ask_for() {
+    let process = "start s -> d\nuser d assignee=ines -> c\nflow c -> x
+        <callActivity id=\"c\" calledElement=\"child\"/>
+        xor x -> d [= decision = \"rework\"], pay default\njob pay pays=true -> e\nend e";
+    let after = |word: &str| {
+        let mut family = started(process, "start s -> a\nuser a who=tom +words=rework -> e\nend e");
+        family.caller("complete d user=ines");
+        family.child(&format!("complete a user=tom decision={word}"));
+        family
+    };
+    assert_stops(&mut after("rework"), "c has not handed back `rework`", "d");
+    assert_eq!(after("approve").state(), "pay");
+}
+
+#[test]
+fn a_count_of_others_beside_a_verdict_makes_no_line_read_its_refusal() {
+    let process = |line: &str| {
+        format!(
+            "start s -> law\n{}\nflow law -> fin\n{}\nflow fin -> hr\n{}\nflow hr -> n
+            eval n do=${{(finOk?1:0)+(hrOk?1:0)}} result=count -> x
+            xor x -> pay [${{{line}}}], no default\njob pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
+            bound("law"),
+            bound("fin"),
+            bound("hr")
+        )
+    };
+    for (line, is_paid) in
+        [("(lawOk || amount < 1000) && count > 1", false), ("lawOk || count > 1", true)]
+    {
+        let mut family = started(&process(line), ASKS);
+        family.caller(
+            "complete law user=law decision=reject; complete fin user=fin; complete hr user=hr",
+        );
+        assert_eq!(family.state() == "pay", is_paid, "{line}");
+    }
+}

@@ -1,0 +1,65 @@
+//! A migration makes the last check forget nothing.
+
+use crate::support::model;
+use crate::unread_answers::{ASKS, LATER, assert_stops, started};
+
+const REST: &str =
+    "user b who=fin -> pay\njob pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected";
+const UNDONE: &str = "user a who=ann +guarded=amount -> n\neval n do==true result=ok -> x
+    boundary t on=a duration=PT1H -> x\nxor x -> b [= ok = true], no default";
+const UNASKED: &str =
+    "user a who=ann,bob +mode=all +order=sequential deadline=PT1H/line/approve -> b";
+const MISREAD: &str = "user a who=ann -> x\nuser g who=cfo +guarded=amount -> b
+    xor x -> g [= decision = \"approved\"], no [= decision = \"reject\"], b default";
+const CHANGE: &str = "complete a user=ann; complete b user=fin $amount=900; wait 3700000";
+
+/// The next version has one more task ahead, so its elements have other indexes.
+fn versions(part: &str) -> [String; 2] {
+    let old = format!("start s -> a\n{part}\n{REST}");
+    let new = format!("user z who=zoe -> pay\n{}", old.replace("fin -> pay", "fin -> z"));
+    [old, new]
+}
+
+#[test]
+fn what_a_node_owes_stays_if_the_new_version_has_the_same_node() {
+    for (part, acts, reason, then) in [
+        (UNDONE, CHANGE, "is left from an undone round", "rejected no"),
+        (UNASKED, LATER, "a lacks the approval of bob", "a"),
+        (MISREAD, "complete a user=ann decision=ok", "another word for yes", "g"),
+    ] {
+        let [old, new] = versions(part);
+        let mut family = started(&old, ASKS);
+        family.caller(acts);
+        family.member(0).migrate(model(&new)).unwrap();
+        family.caller("complete b user=fin; complete z user=zoe");
+        assert_stops(&mut family, reason, then);
+    }
+}
+
+#[test]
+fn an_instance_stays_if_the_new_version_would_forget_a_debt() {
+    for (part, acts, [was, is]) in
+        [(UNDONE, CHANGE, ["ok = true", "true = ok"]), (UNASKED, LATER, ["PT1H", "PT2H"])]
+    {
+        let [old, new] = versions(part);
+        let mut family = started(&old, ASKS);
+        family.caller(acts);
+        let refusal = family.member(0).migrate(model(&new.replace(was, is))).unwrap_err();
+        assert!(refusal.to_string().contains("the new version would forget that"), "{refusal}");
+    }
+}
+
+#[test]
+fn an_honest_request_goes_on_in_the_new_version() {
+    for part in [UNDONE, MISREAD] {
+        let [old, new] = versions(part);
+        let mut family = started(&old, ASKS);
+        family.caller("complete a user=ann decision=approved");
+        family.member(0).migrate(model(&new)).unwrap();
+        if part == MISREAD {
+            family.caller("complete g user=cfo");
+        }
+        family.caller("complete b user=fin; complete z user=zoe");
+        assert_eq!(family.state(), "pay");
+    }
+}
