@@ -496,23 +496,28 @@ fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     }
 }
 
-/// The guards to which lines lead with other values, and that the flow has left out. Exclusive gateways on that way
-/// choose with the same values.
+/// The guards to which lines lead with other values, and that the flow has left out. Scripts and exclusive gateways on
+/// that way get the same values.
 pub(super) fn guards_for(
     ctx: &Ctx<'_>,
     branch: LocalId,
     visit: &Visit,
     values: &Variables,
 ) -> Vec<ElementIndex> {
-    let chosen = |at| Some(route::choose(ctx, branch, at, values).ok()??.flows);
-    let (mut flows, mut seen) = (chosen(visit.element).unwrap_or_default(), BTreeSet::new());
+    let chosen = |at, values: &Variables| Some(route::choose(ctx, branch, at, values).ok()??.flows);
+    let (mut values, mut seen) = (values.clone(), BTreeSet::new());
+    let mut flows = chosen(visit.element, &values).unwrap_or_default();
     flows.retain(|flow| choice_of(visit).is_some_and(|it| !it.flows.contains(flow)));
     while let [flow] = flows[..]
         && let next = ctx.model.definition().flow(flow).target
-        && matches!(ctx.element(next).kind, ElementKind::ExclusiveGateway)
+        && computed::is_plain(ctx.element(next))
         && seen.insert(next)
-        && let Some(further) = chosen(next)
+        && let Ok(results) =
+            computed::anew(ctx, branch, next, &values).map_or(Ok(Variables::new()), |it| it.gives)
     {
+        values.extend(results);
+        let only = || Some(ctx.element(next).outgoing.clone()).filter(|it| it.len() == 1);
+        let Some(further) = chosen(next, &values).or_else(only) else { break };
         flows = further;
     }
     let mut found = LeftOut::by_lines(ctx, visit, &flows).near;

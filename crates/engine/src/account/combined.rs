@@ -5,6 +5,7 @@
 
 mod answers;
 pub(crate) mod call_words;
+mod grounds;
 mod inputs;
 mod outcomes;
 pub(crate) mod verdicts;
@@ -14,7 +15,7 @@ use expr::Value;
 
 use self::call_words::{Said, has_call, last_words};
 use super::recount::{self, Retry};
-use super::versions::had_other_terms;
+use super::versions::can_be_judged;
 use super::{Entry, Point, calls, waivers, way, weight, words};
 use crate::approval::{verdict, vote};
 use crate::back::{Spot, rules_of};
@@ -164,8 +165,11 @@ fn unread(
 ) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let reason = Some(told);
-    (!had_other_terms(ctx, visit) && !waivers::covers(ctx, DebtKind::Word, visit.gave)).then(|| {
-        Entry { names, retry, reason, ..Entry::new(DebtKind::Word, state, spot, visit.gave) }
+    (can_be_judged(ctx, spot) && !waivers::covers(ctx, DebtKind::Word, visit.gave)).then(|| Entry {
+        names,
+        retry,
+        reason,
+        ..Entry::new(DebtKind::Word, state, spot, visit.gave)
     })
 }
 
@@ -189,7 +193,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         answers::skipped,
         answers::kept_back,
         answers::forgotten,
-        answers::lapsed,
+        grounds::lacking,
         answers::wants_more,
     ];
     all.into_iter().find_map(|it| it(ctx, spot))

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, Expression, FlowIndex};
+use bpmn::{Element, ElementIndex, Expression, FlowIndex};
 use expr::Value;
 
 use super::way::is_decision;
@@ -221,12 +221,16 @@ fn compared_with(ctx: &Ctx<'_>, spot: Spot, name: &str) -> Vec<Value> {
 fn value_after(ctx: &Ctx<'_>, spot: Spot, name: &str, word: &str) -> Option<Value> {
     let source = ctx.model.computing(name).next()?;
     let task = ctx.element(source.at.element());
-    let all = Variables::from([(task.id.as_str().into(), word.into())]);
-    let said = [(DECISION.into(), word.into()), (DECISIONS.into(), Value::Context(all.into()))];
     let is_alone = source.names_only(task) && ctx.model.stands_for_decisions(name);
-    evaluate::value_with(ctx, spot.branch, &source.expression, &said.into())
+    evaluate::value_with(ctx, spot.branch, &source.expression, &as_said(task, word))
         .ok()
         .filter(|_| is_alone)
+}
+
+/// The decisions that an expression reads if only one task has answered.
+pub(super) fn as_said(task: &Element, word: &str) -> Variables {
+    let all = Variables::from([(task.id.as_str().into(), word.into())]);
+    [(DECISION.into(), word.into()), (DECISIONS.into(), Value::Context(all.into()))].into()
 }
 
 /// Whether lines tell a refusal from an approval. `differs` says for each approval in its place whether they would

@@ -2,8 +2,11 @@
 
 use bpmn::{Definition, Element};
 
+use super::choices;
+use crate::back::Spot;
 use crate::ctx::Ctx;
-use crate::instance::Visit;
+use crate::flow::route;
+use crate::instance::{Decision, Visit};
 use crate::operation::migrate::words;
 
 /// True for a visit that was made under other rules or lines than its node has now.
@@ -18,6 +21,18 @@ pub(super) fn had_other_terms(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     earlier.any(|it| {
         ctx.library.model(&it).and_then(|it| terms_in(it.definition())).as_ref() != Some(&now)
     })
+}
+
+/// True unless a migration has changed what a visit would choose with the same values.
+pub(super) fn can_be_judged(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let visit = spot.visit(ctx.state());
+    let chooses_the_same = |choice: &Decision| {
+        let now = route::choose(ctx, spot.branch, visit.element, &choice.inputs);
+        now.ok().flatten().is_some_and(|it| it.flows == choice.flows)
+    };
+    !had_other_terms(ctx, visit)
+        || visit.decision.as_ref().is_some_and(chooses_the_same)
+        || choices::skip_at(ctx, spot.branch, visit).is_some()
 }
 
 fn terms(file: &Definition, node: &Element) -> String {

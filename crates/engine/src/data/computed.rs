@@ -23,6 +23,12 @@ pub(crate) use recompute::{Anew, anew, gives, has_worker, makes};
 
 use recompute::{computes, is_opaque};
 
+/// True for an element that only the engine works on, and that passes one token on.
+pub(crate) fn is_plain(element: &Element) -> bool {
+    matches!(element.kind, ElementKind::ExclusiveGateway)
+        || (gives(element) && element.outgoing.len() == 1)
+}
+
 /// Variables that have other values than when an element was passed.
 pub(crate) struct Changed {
     names: BTreeSet<Arc<str>>,

@@ -82,6 +82,100 @@ fn a_deputy_of_an_earlier_round_outvotes_no_refusal() {
 }
 
 #[test]
+fn an_approval_that_its_task_has_not_given_outvotes_no_refusal() {
+    let process = format!(
+        "start s -> law\n{}\nflow law -> x\nboundary t on=law duration=PT1H -> dep\n{}\nflow dep -> x
+        xor x -> cfo [= lawOk = true or depOk = true], no default\n{PAYS}",
+        bound("law"),
+        bound("dep")
+    );
+    let rejects = "complete law user=law decision=reject";
+    for acts in [
+        format!("delegate law user=law to=kim; give-back law user=kim $depOk=true; {rejects}"),
+        format!("return law user=law to=initiator; complete s user=ines $depOk=true; {rejects}"),
+        "complete law user=law; return cfo user=cfo to=law; reroute to=dep user=root groups=admin reason=so; \
+         complete dep user=dep decision=reject"
+            .to_owned(),
+    ] {
+        let mut family = started(&process, ASKS);
+        family.caller(&format!("{acts}; complete cfo user=cfo"));
+        assert_stops(&mut family, "is from no decision of its task that stands", "rejected no");
+    }
+}
+
+#[test]
+fn the_initiator_spares_no_guard_with_the_verdict_of_a_task_that_was_left_out() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> k\nxor k -> law [= amount > 1000], x default\n{}\nflow law -> x
+        xor x -> pay [= lawOk = true], cfo default\n{PAYS}",
+        bound("law")
+    );
+    let mut family = started(&process, ASKS);
+    family.caller("complete d user=ines $lawOk=true");
+    assert_stops(&mut family, "and has left out cfo", "cfo");
+}
+
+#[test]
+fn a_mapped_approval_does_not_answer_for_a_later_round_unless_it_is_the_default() {
+    let process = |default: &str| {
+        format!(
+            "start s -> n\neval n do=={default} result=ok -> law\nflow law -> x
+            <userTask id=\"law\" quorate:assignee=\"law\"><extensionElements><zeebe:ioMapping>\
+            <zeebe:output source=\"=decision=&quot;approve&quot;\" target=\"ok\"/></zeebe:ioMapping></extensionElements></userTask>
+            boundary t on=law duration=PT1H -> x\nxor x -> fin [= ok], no default\n{}\nflow fin -> y
+            xor y -> pay [= finOk], law default\njob pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
+            bound("fin")
+        )
+    };
+    let [mut silence_refuses, silence_approves] = ["false", "true"].map(|default| {
+        let mut family = started(&process(default), ASKS);
+        family.caller("complete law user=law; complete fin user=fin decision=reject");
+        family.caller(&format!("{LATER}; complete fin user=fin"));
+        family
+    });
+    assert_stops(&mut silence_refuses, "has timed out since it approved", "rejected no");
+    assert_eq!(silence_approves.state(), "pay");
+}
+
+#[test]
+fn a_raise_behind_such_a_skip_stops_too() {
+    let process = format!(
+        "start s -> law\n{}\nuser cfo who=cfo +guarded=amount +autoSkip==lawOk!=true~or~amount<1000 -> fin
+        user fin assignee=fin -> pay\njob pay pays=true -> e\nend e",
+        law_before("cfo")
+    );
+    let mut family = started(&process, ASKS);
+    family.caller(&format!("{LATER}; complete fin user=fin $amount=9000"));
+    assert_stops(&mut family, "lawOk has no answer", "cfo");
+}
+
+#[test]
+fn a_skip_is_free_on_the_way_of_a_refusal_and_for_a_deputy() {
+    let skipped = |skip: &str, next: &str| {
+        format!("user cfo who=cfo +guarded=amount +autoSkip=={skip} -> {next}")
+    };
+    let ends = "job pay pays=true -> e\nend e outcome=paid\nend z outcome=declined";
+    let declined = format!(
+        "start s -> law\n{}\n{}\nxor x -> pay [= lawOk = true], mail default\njob mail -> z\n{ends}",
+        law_before("cfo"),
+        skipped("lawOk!=true", "x")
+    );
+    let mut family = started(&declined, ASKS);
+    family.caller(LATER);
+    assert_eq!(family.state(), "mail");
+
+    let with_deputy = format!(
+        "start s -> law\n{}\nflow law -> cfo\nboundary t on=law duration=PT1H -> dep\n{}\nflow dep -> cfo\n{}\n{ends}",
+        bound("law"),
+        bound("dep"),
+        skipped("lawOk!=true~and~depOk=true", "pay")
+    );
+    let mut family = started(&with_deputy, ASKS);
+    family.caller(&format!("{LATER}; complete dep user=dep"));
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
 fn nobody_writes_the_approval_of_a_task_that_times_out() {
     let process = format!(
         "start s -> a\nuser a who=tom -> law\n{}\nxor x -> pay [= lawOk = true], cfo default\n{PAYS}",

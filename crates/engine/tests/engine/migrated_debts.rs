@@ -39,7 +39,7 @@ fn what_a_node_owes_stays_if_the_new_version_has_the_same_node() {
 #[test]
 fn an_instance_stays_if_the_new_version_would_forget_a_debt() {
     for (part, acts, [was, is]) in
-        [(UNDONE, CHANGE, ["ok = true", "true = ok"]), (UNASKED, LATER, ["PT1H", "PT2H"])]
+        [(UNDONE, CHANGE, ["ok = true", "ok = 1"]), (UNASKED, LATER, ["PT1H", "PT2H"])]
     {
         let [old, new] = versions(part);
         let mut family = started(&old, ASKS);

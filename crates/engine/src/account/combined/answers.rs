@@ -1,27 +1,28 @@
 //! Lines and loops that have gone on with an answer that may not be meant: another word for yes than they ask for,
-//! none at all, an outdated one, or a wish for one more round. Nobody knows the way for that, so the request stops.
+//! none at all, or a wish for one more round. Nobody knows the way for that, so the request stops.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, Repeat};
+use bpmn::{ElementIndex, ElementKind, FlowIndex, Repeat};
 use expr::Value;
 
 use super::call_words::{self, last_words};
-use super::inputs::{Answer, Inputs, before};
+use super::inputs::{Answer, Inputs, before, mapped_values};
 use super::{other_lines, unread, verdicts};
 use crate::account::recount::Retry;
 use crate::account::{
-    Entry, Point, called, calls, can_reach, choices, has_effect, interrupted, trail, way, weight,
-    words,
+    Entry, Point, called, calls, can_reach, choices, has_effect, interrupted, rests, trail, way,
+    weight, words,
 };
-use crate::approval::verdict;
-use crate::back::Spot;
+use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
+use crate::element;
 use crate::flow::route;
 use crate::instance::{DECISION, Decision, Visit};
+use crate::key::LocalId;
 use crate::model::Role;
 use crate::{APPROVE, REJECT, is_refusal};
 
@@ -56,16 +57,17 @@ impl Meaning {
 
 /// The debt of such lines, once the flow has come to work or an end that lies behind the guard.
 pub(super) fn misread(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
-    let (definition, visit) = (ctx.model.definition(), spot.visit(ctx.state()));
-    let (choice, source) = (visit.decision.as_ref()?, ctx.element(visit.element));
-    let inputs = Inputs::of_lines(ctx, spot, choice);
-    let conditions =
-        source.outgoing.iter().filter_map(|it| definition.flow(*it).condition.as_ref());
-    meanings(ctx, &inputs, conditions.collect()).into_iter().find_map(|meaning| {
-        let guard = &ctx.element(left_out(ctx, (spot, choice), &inputs, &meaning)?).id;
+    let visit = spot.visit(ctx.state());
+    let choice = visit.decision.as_ref()?;
+    let then = Inputs::of_lines(ctx, spot, choice);
+    meanings(ctx, &then).into_iter().find_map(|meaning| {
+        let now = then.by_now(ctx);
+        let (inputs, guard) = [&then, &now]
+            .into_iter()
+            .find_map(|it| Some((it, left_out(ctx, (spot, choice), it, &meaning)?)))?;
         let retry = other_lines(ctx, spot, &inputs.with(ctx, &meaning.answer, &meaning.value));
-        let what = format!("the lines of {} have left out {guard}", source.id);
-        meaning.debt(ctx, spot, &what, Some(retry))
+        let [own, guard] = [visit.element, guard].map(|it| &ctx.element(it).id);
+        meaning.debt(ctx, spot, &format!("the lines of {own} have left out {guard}"), Some(retry))
     })
 }
 
@@ -73,31 +75,58 @@ pub(super) fn misread(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
 pub(super) fn skipped(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let (node, skip) = (visit.element, choices::skip_at(ctx, spot.branch, visit)?);
-    ctx.model.read_by(skip).find(|it| trail::is_result(ctx, it))?;
-    let inputs = Inputs::of_skip(ctx, spot, skip)?;
+    let inputs = Inputs::of_skip(ctx, spot, skip)?.by_now(ctx);
     let later = way::since(ctx.model.definition(), state, visit);
-    let is_passed =
-        later.iter().all(|it| it.element != node) && later.iter().any(|it| is_goal(ctx, it));
-    let is_asked = |it: &&Meaning| {
-        let values = inputs.with(ctx, &it.answer, &it.value);
-        !(it.is_missing() && expects_null(ctx, inputs.formulas(ctx).into_iter().chain([skip])))
-            && evaluate::condition_with(ctx, spot.branch, skip, &values) == Ok(false)
+    let holds = |skip, values: &Variables| {
+        evaluate::condition_with(ctx, spot.branch, skip, values) == Ok(true)
     };
-    let all = if is_passed { meanings(ctx, &inputs, vec![skip]) } else { Vec::new() };
+    let is_left_out = |it: &Meaning| {
+        let with = |value| inputs.with(ctx, &it.answer, value);
+        let meant = with(&it.value);
+        let stands_in = |other: &&Visit| {
+            let own = rules_of(ctx, other.element).auto_skip.as_ref();
+            let own = own.or(element::skip_of(ctx, spot.branch, other.element));
+            own.is_some_and(|it| holds(it, &meant)) && interrupted::has_approved(ctx, other)
+        };
+        let is_drawn = || {
+            inputs.constants(ctx).any(|it| *it == Value::Null)
+                || inputs.needs_another(ctx, &it.answer, |values| !holds(skip, values))
+                || later.iter().any(stands_in)
+        };
+        // A missing answer may be meant to go the way of a refusal.
+        let is_refused = it.is_missing() && holds(skip, &with(&it.refusal));
+        let is_passed = |it: &&Visit| {
+            calls::leads_to_payment(ctx, it.element) || (!is_refused && is_goal(ctx, it))
+        };
+        holds(skip, &with(&it.answer.value))
+            && !holds(skip, &meant)
+            && !(it.is_missing() && is_drawn())
+            && later.iter().any(is_passed)
+    };
+    let meaning = meanings(ctx, &inputs).into_iter().find(is_left_out)?;
     // `autoSkip` leaves out no task that the flow has gone back to.
     let retry = visit.done.is_none().then_some(Retry::Impossible);
     let what = format!("the rules of {} have skipped it", ctx.element(node).id);
-    all.iter().find(is_asked)?.debt(ctx, spot, &what, retry)
+    meaning.debt(ctx, spot, &what, retry).filter(|_| !has_approved_values(ctx, spot.branch, node))
 }
 
-fn expects_null<'a>(ctx: &Ctx<'_>, all: impl IntoIterator<Item = &'a Expression>) -> bool {
-    all.into_iter().any(|it| ctx.model.program(it).constants().any(|it| *it == Value::Null))
+/// True if the last answer of a guard is an approval of the present values.
+fn has_approved_values(ctx: &Ctx<'_>, branch: LocalId, guard: ElementIndex) -> bool {
+    let state = ctx.state();
+    let own = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let last =
+        own.filter(|it| it.element == guard && !it.decided.is_empty()).max_by_key(|it| it.gave);
+    last.is_some_and(|it| {
+        let changed = rests::changed(state, branch, it.left, 0);
+        interrupted::has_approved(ctx, it)
+            && !changed.iter().any(|it| rests::guards(ctx, guard, &it.name))
+    })
 }
 
-/// `conditions` are those that have the inputs.
-fn meanings<'a>(ctx: &Ctx<'a>, inputs: &Inputs, conditions: Vec<&'a Expression>) -> Vec<Meaning> {
-    let all = conditions.into_iter().chain(inputs.formulas(ctx));
-    let texts = all.flat_map(|it| ctx.model.program(it).texts());
+fn meanings(ctx: &Ctx<'_>, inputs: &Inputs<'_>) -> Vec<Meaning> {
+    let texts = inputs
+        .constants(ctx)
+        .filter_map(|it| if let Value::String(text) = it { Some(&**text) } else { None });
     let asked = BTreeSet::from_iter(texts.filter(|it| words::is_yes(it)));
     let mut found = Vec::new();
     for answer in inputs.answers() {
@@ -107,7 +136,13 @@ fn meanings<'a>(ctx: &Ctx<'a>, inputs: &Inputs, conditions: Vec<&'a Expression>)
         match value {
             Value::Null => {
                 if node.is_none() {
-                    others = verdicts::of_unanswered(ctx, &before(ctx, *spot), name);
+                    let mut earlier = before(ctx, *spot);
+                    earlier.retain(|it| !is_skipped(ctx, it));
+                    others = verdicts::of_unanswered(ctx, &earlier, name);
+                    let cut_off = earlier.iter().filter(|it| is_cut_off(ctx, it));
+                    others.extend(
+                        cut_off.filter_map(|it| mapped_values(ctx, spot.branch, it.element, name)),
+                    );
                 }
                 if !asked.is_empty() && was_asked(ctx, *spot, name, node.as_ref()) {
                     others.extend(asked.iter().map(|it| instead(it)));
@@ -177,6 +212,14 @@ fn is_cut_off(ctx: &Ctx<'_>, visit: &Visit) -> bool {
         && ctx.state().account().opening(visit.element).is_some()
 }
 
+/// True for a task that a skip expression has passed.
+fn is_skipped(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let source = ctx.element(visit.element);
+    source.extras().skip.is_some()
+        && ctx.state().account().opening(visit.element).is_none()
+        && visit.called.is_empty()
+}
+
 fn has_people(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     let has_any = |there: &Ctx<'_>| {
         there.state().visits_that_stand().iter().any(|it| has_people(there, it.1))
@@ -192,7 +235,7 @@ fn has_people(ctx: &Ctx<'_>, visit: &Visit) -> bool {
 fn left_out(
     ctx: &Ctx<'_>,
     (spot, choice): (Spot, &Decision),
-    read: &Inputs,
+    read: &Inputs<'_>,
     meaning: &Meaning,
 ) -> Option<ElementIndex> {
     let (definition, visit) = (ctx.model.definition(), spot.visit(ctx.state()));
@@ -207,10 +250,18 @@ fn left_out(
     };
     let is_drawn = match meaning.answer.spot == spot {
         true => choice.flows.iter().any(is_closed),
-        false => meaning.is_missing() && expects_null(ctx, read.formulas(ctx)),
+        false => {
+            let turns = |values: &Variables| chosen(values).as_ref() != Some(&choice.flows);
+            meaning.is_missing()
+                && (read.constants(ctx).any(|it| *it == Value::Null)
+                    || read.needs_another(ctx, &meaning.answer, turns))
+        }
     };
     let guards = choices::guards_for(ctx, spot.branch, visit, &inputs);
-    if guards.is_empty() || is_drawn {
+    if guards.is_empty()
+        || is_drawn
+        || chosen(&with(&meaning.answer.value)).as_ref() != Some(&choice.flows)
+    {
         return None;
     }
     // A missing answer may be meant to go the way of a refusal.
@@ -233,7 +284,7 @@ fn left_out(
                 || (!is_refused && is_behind(it) && is_goal(ctx, it))
         }) && !later.iter().any(|it| !is_behind(it) && stands_in(it))
     };
-    guards.into_iter().find(is_passed)
+    guards.into_iter().filter(|it| !has_approved_values(ctx, spot.branch, *it)).find(is_passed)
 }
 
 fn is_goal(ctx: &Ctx<'_>, visit: &Visit) -> bool {
@@ -267,81 +318,26 @@ pub(super) fn forgotten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     })?
 }
 
-/// The debt of lines at which an approval outvotes a refusal, although it was for other values and its task was left
-/// out since, or although it stood in for a task that was asked again.
-pub(super) fn lapsed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
-    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let choice = visit.decision.as_ref().filter(|_| state.account().has_refusal())?;
-    let (inputs, mut earlier) = (Inputs::of_lines(ctx, spot, choice), before(ctx, spot));
-    earlier.sort_by_key(|it| it.gave);
-    let source_of = |answer: Answer| {
-        let has_given = |it: &&&Visit| match &answer.node {
-            Some(node) => *ctx.element(it.element).id == **node,
-            None => verdict::name(ctx.element(it.element)) == Some(&answer.name),
-        };
-        let source = *earlier.iter().rfind(has_given)?;
-        Some((is_refusal(state.decision_at(source)?), source, answer))
-    };
-    let (refusals, approvals): (Vec<_>, Vec<_>) =
-        inputs.answers().into_iter().filter_map(source_of).partition(|it| it.0);
-    refusals.first()?;
-    let outdated = choices::lapsed(ctx, Some(spot.branch));
-    approvals.into_iter().find_map(|(_, source, answer)| {
-        let why = match answer.node.is_none() && outdated.contains(&source.element) {
-            true => "was for other values",
-            false => {
-                is_replaced(ctx, source, &earlier).then_some("stood in for an earlier round")?
-            }
-        };
-        let refusal = match answer.node {
-            Some(_) => REJECT.into(),
-            None => verdict::variable(ctx.element(source.element), REJECT)?.1,
-        };
-        let inputs = inputs.with(ctx, &answer, &refusal);
-        choices::would_take(ctx, spot.branch, visit, Some(&inputs)).first()?;
-        let [node, own] = [source, visit].map(|it| &ctx.element(it.element).id);
-        let told = format!("the approval of {node} {why}, and outvotes a refusal at {own}");
-        unread(
-            ctx,
-            spot,
-            vec![answer.name.to_string()],
-            told,
-            Some(other_lines(ctx, spot, &inputs)),
-        )
-    })
-}
-
-/// True if only an event of another task leads to a visit, and that task has come again since.
-fn is_replaced(ctx: &Ctx<'_>, deputy: &Visit, visits: &[&Visit]) -> bool {
-    let mut later = visits.iter().filter(|it| it.gave > deputy.gave).map(|it| it.element);
-    later.any(|task| {
-        let leads_there = |from: Vec<Point>| {
-            can_reach(ctx.model.definition(), from, Some(task)).contains(&Point::In(deputy.element))
-        };
-        leads_there(ctx.element(task).boundary.iter().map(|it| Point::In(*it)).collect())
-            && !leads_there(vec![Point::Out(task)])
-    })
-}
-
 /// The debt of lines that ask for a word which a call before them has ended with, and has not handed back.
 pub(super) fn kept_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let choice = visit.decision.as_ref().filter(|_| ctx.model.has_calls())?;
-    choices::read_at(ctx, visit.element).find(|it| &***it == DECISION)?;
-    let path = &state.branch(spot.branch).path[..=spot.index];
+    let inputs =
+        Inputs::of_lines(ctx, spot, visit.decision.as_ref().filter(|_| ctx.model.has_calls())?);
+    let answer = inputs.answers().into_iter().find(|it| &*it.name == DECISION)?;
+    let path = &state.branch(answer.spot.branch).path[..=answer.spot.index];
     let call = path.iter().rfind(|it| !it.called.is_empty() || state.decision_at(it).is_some())?;
     let said = |there: &Ctx<'_>| super::variables(there).get(DECISION).map(Value::to_text);
     let word = called::inside(ctx, *call.called.last()?, said)??;
-    if words::is_yes(&word) || is_refusal(&word) || call_words::is_handed_back(ctx, call) {
+    let is_named = inputs.constants(ctx).any(|it| *it == Value::from(word.as_str()));
+    if !is_named
+        || words::is_yes(&word)
+        || is_refusal(&word)
+        || call_words::is_handed_back(ctx, call)
+    {
         return None;
     }
-    let mut inputs = choice.inputs.clone();
-    inputs.insert(DECISION.into(), word.as_str().into());
-    let names_it = |flow: &FlowIndex| {
-        let condition = ctx.model.definition().flow(*flow).condition.as_ref();
-        condition.is_some_and(|it| ctx.model.program(it).texts().any(|it| it == word))
-    };
-    choices::would_take(ctx, spot.branch, visit, Some(&inputs)).into_iter().find(names_it)?;
+    let inputs = inputs.with(ctx, &answer, &word.as_str().into());
+    choices::would_take(ctx, spot.branch, visit, Some(&inputs)).first()?;
     let [call, own] = [call, visit].map(|it| &ctx.element(it.element).id);
     let told = format!(
         "{call} has not handed back `{word}`, which the lines of {own} ask for (for new requests, map decision at the call)"
@@ -363,9 +359,13 @@ pub(super) fn wants_more(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         return None;
     }
     let goes_on = |node: ElementIndex, word: &str| {
-        let all = Variables::from([(ctx.element(node).id.as_str().into(), Value::from(word))]);
-        let said = [(DECISION.into(), word.into()), (DECISIONS.into(), Value::Context(all.into()))];
-        evaluate::condition_with(ctx, spot.branch, condition, &said.into()).ok()
+        evaluate::condition_with(
+            ctx,
+            spot.branch,
+            condition,
+            &trail::as_said(ctx.element(node), word),
+        )
+        .ok()
     };
     let (node, word) =
         last_words(ctx, spot.branch, spot.index + 1).into_iter().find(|(node, word)| {

@@ -4,18 +4,19 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementKind, Expression};
+use bpmn::{ElementIndex, ElementKind, Expression, ServiceTask};
 use expr::Value;
 
 use super::{decision_after, verdicts};
-use crate::account::{Point, choices, rests, words};
+use crate::account::{Point, choices, rests, trail, words};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::instance::{DECISION, Decision, Visit};
-use crate::model;
+use crate::key::LocalId;
+use crate::{APPROVE, REJECT, model};
 
 /// A value that was read.
 #[derive(Clone)]
@@ -46,20 +47,24 @@ impl Answer {
 }
 
 /// A choice or a script, with the values that it has seen.
+#[derive(Clone)]
 struct Reading {
     spot: Spot,
     names: BTreeSet<Arc<str>>,
     seen: Variables,
 }
 
-pub(super) struct Inputs {
+#[derive(Clone)]
+pub(super) struct Inputs<'a> {
+    /// Those of the choice.
+    conditions: Vec<&'a Expression>,
     own: Reading,
     /// The scripts that have made them of decisions, the last one first.
     scripts: Vec<Reading>,
 }
 
-impl Inputs {
-    pub(super) fn of_lines(ctx: &Ctx<'_>, spot: Spot, choice: &Decision) -> Self {
+impl<'a> Inputs<'a> {
+    pub(super) fn of_lines(ctx: &Ctx<'a>, spot: Spot, choice: &Decision) -> Self {
         let (visit, mut seen) = (spot.visit(ctx.state()), choice.inputs.clone());
         let names = BTreeSet::from_iter(choices::read_at(ctx, visit.element).cloned());
         // What has a value only since then was not there to read.
@@ -68,21 +73,31 @@ impl Inputs {
         {
             seen.entry(name.clone()).or_insert(Value::Null);
         }
-        Self::of(ctx, Reading { spot, names, seen })
+        let flows =
+            ctx.element(visit.element).outgoing.iter().map(|it| ctx.model.definition().flow(*it));
+        Self::of(
+            ctx,
+            flows.filter_map(|it| it.condition.as_ref()).collect(),
+            Reading { spot, names, seen },
+        )
     }
 
     /// None if the engine can't tell any more what has made a skip true.
-    pub(super) fn of_skip(ctx: &Ctx<'_>, spot: Spot, skip: &Expression) -> Option<Self> {
+    pub(super) fn of_skip(ctx: &Ctx<'a>, spot: Spot, skip: &'a Expression) -> Option<Self> {
         let names = BTreeSet::from_iter(ctx.model.read_by(skip).cloned());
+        names.iter().find(|it| ctx.model.has_calls() || trail::is_result(ctx, it))?;
         let holds =
             |it: &Variables| evaluate::condition_with(ctx, spot.branch, skip, it) == Ok(true);
         let seen = seen_at(ctx, spot).into_iter().find(holds)?;
-        Some(Self::of(ctx, Reading { spot, names, seen }.filled(ctx)))
+        Some(Self::of(ctx, vec![skip], Reading { spot, names, seen }.filled(ctx)))
     }
 
-    fn of(ctx: &Ctx<'_>, own: Reading) -> Self {
+    fn of(ctx: &Ctx<'_>, conditions: Vec<&'a Expression>, own: Reading) -> Self {
         let is_made = |name: &Arc<str>| {
-            ctx.model.computing(name).any(|it| computed::gives(ctx.element(it.at.element())))
+            let mut scripts =
+                ctx.model.definition().elements.iter().filter(|it| computed::gives(it));
+            (ctx.model.has_calls() || ctx.model.is_computed_from_result(name))
+                && scripts.any(|it| model::results(it).any(|it| it == &**name))
         };
         let results = |it: &Reading| {
             let made = it.seen.iter().filter(|read| it.names.contains(read.0) && is_made(read.0));
@@ -100,7 +115,7 @@ impl Inputs {
                 scripts.push(script);
             }
         }
-        Self { own, scripts }
+        Self { conditions, own, scripts }
     }
 
     pub(super) fn answers(&self) -> Vec<Answer> {
@@ -120,10 +135,50 @@ impl Inputs {
         found
     }
 
-    /// The expressions of the scripts.
-    pub(super) fn formulas<'a>(&self, ctx: &Ctx<'a>) -> Vec<&'a Expression> {
-        let places = self.scripts.iter().map(|it| Point::Out(it.spot.visit(ctx.state()).element));
-        places.flat_map(|it| ctx.model.readers_at(it)).map(|it| &it.expression).collect()
+    /// The values that are written in the conditions and the scripts.
+    pub(super) fn constants(&self, ctx: &Ctx<'a>) -> impl Iterator<Item = &'a Value> {
+        let formula = |it: &Reading| match &ctx.element(it.spot.visit(ctx.state()).element).kind {
+            ElementKind::ServiceTask(task) => match task.as_ref() {
+                ServiceTask::Expression { expression, .. } => Some(expression),
+                ServiceTask::Job(_) => None,
+            },
+            _ => None,
+        };
+        let all = self.conditions.iter().copied().chain(self.scripts.iter().filter_map(formula));
+        all.flat_map(|it| ctx.model.program(it).constants())
+    }
+
+    /// The same with the present values of what is guarded.
+    pub(super) fn by_now(&self, ctx: &Ctx<'_>) -> Self {
+        let mut now = self.clone();
+        for it in now.scripts.iter_mut().chain([&mut now.own]) {
+            it.seen
+                .retain(|name, _| trail::is_result(ctx, name) || !choices::is_guarded(ctx, name));
+        }
+        now
+    }
+
+    /// True if the choice turns as soon as another answer than this one is missing too. Then that was meant to stand in.
+    pub(super) fn needs_another(
+        &self,
+        ctx: &Ctx<'_>,
+        answer: &Answer,
+        turns: impl Fn(&Variables) -> bool,
+    ) -> bool {
+        let is_other = |it: &Answer| {
+            (&it.name, &it.node) != (&answer.name, &answer.node)
+                && (it.node.is_some()
+                    || ctx.model.stands_for_decisions(&it.name) && !self.is_made(ctx, &it.name))
+        };
+        self.answers()
+            .into_iter()
+            .filter(is_other)
+            .any(|it| turns(&self.with(ctx, &it, &Value::Null)))
+    }
+
+    fn is_made(&self, ctx: &Ctx<'_>, name: &str) -> bool {
+        let scripts = self.scripts.iter().map(|it| ctx.element(it.spot.visit(ctx.state()).element));
+        scripts.flat_map(model::results).any(|it| it == name)
     }
 
     /// What the choice would have read with another value for an answer.
@@ -161,12 +216,12 @@ impl Reading {
         })
     }
 
-    /// Adds the results that have not changed since.
+    /// Adds the variables that have not changed since.
     fn filled(mut self, ctx: &Ctx<'_>) -> Self {
-        for name in self.names.iter().filter(|it| ctx.model.is_computed_from_result(it)) {
-            let now =
-                || ctx.state().variable(self.spot.branch, name).cloned().unwrap_or(Value::Null);
-            self.seen.entry(name.clone()).or_insert_with(now);
+        for name in &self.names {
+            if let Some(now) = ctx.state().variable(self.spot.branch, name) {
+                self.seen.entry(name.clone()).or_insert_with(|| now.clone());
+            }
         }
         self
     }
@@ -196,6 +251,23 @@ fn seen_at(ctx: &Ctx<'_>, spot: Spot) -> [Variables; 2] {
     let names = ctx.model.verdicts().iter().filter(|it| verdicts::lacks_answer(ctx, &earlier, it));
     unset.extend(names.map(|it| (it.as_str().into(), Value::Null)));
     [unset, stored]
+}
+
+/// What the mapping of a task makes of an approval and of a refusal.
+pub(super) fn mapped_values(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    task: ElementIndex,
+    name: &str,
+) -> Option<[Value; 2]> {
+    let source = ctx.element(task);
+    let mapping =
+        ctx.model.computing(name).find(|it| it.at == Point::Out(task) && it.names_only(source))?;
+    let [yes, no] = [APPROVE, REJECT].map(|word| {
+        let said = trail::as_said(source, words::as_read(ctx.model, word));
+        evaluate::value_with(ctx, branch, &mapping.expression, &said).ok()
+    });
+    Some([yes?, no?]).filter(|_| matches!(source.kind, ElementKind::UserTask(_)))
 }
 
 /// The visits that stand up to one, without those for other items.

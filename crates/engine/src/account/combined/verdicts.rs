@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
+use super::grounds::Said;
 use super::{weight_at, word_at};
 use crate::account::weight::Weight;
 use crate::account::{
@@ -141,13 +142,32 @@ pub(super) fn of_unanswered(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> Vec
     if !visits.iter().any(|it| is_asked(ctx, it, name)) {
         return Vec::new();
     }
-    let [approvals, refusals] = [APPROVE, REJECT].map(|it| bound_values(ctx, name, it));
-    let state = ctx.state();
+    let (state, mut found) = (ctx.state(), pairs(ctx, name));
     let first = state
         .variable(Instance::ROOT_BRANCH, name)
         .filter(|_| !state.has_changed_since_start(name));
-    let first = first.cloned().zip(refusals.first().cloned());
-    approvals.into_iter().zip(refusals).chain(first).map(Into::into).collect()
+    found.extend(first.zip(found.first()).map(|(first, [_, no])| [first.clone(), no.clone()]));
+    found
+}
+
+/// The values that an approval and a refusal give a variable, for each task that binds it.
+pub(super) fn pairs(ctx: &Ctx<'_>, name: &str) -> Vec<[Value; 2]> {
+    if !ctx.model.verdicts().contains(name) && !(ctx.model.has_calls() && names(ctx).contains(name))
+    {
+        return Vec::new();
+    }
+    let [approvals, refusals] = [APPROVE, REJECT].map(|it| bound_values(ctx, name, it));
+    approvals.into_iter().zip(refusals).map(Into::into).collect()
+}
+
+/// What a call has handed back in a variable. None if it was not to set it.
+pub(super) fn said_by_call(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Option<Said> {
+    match says_at(ctx, visit, name).into_iter().map(|it| it.rank).max() {
+        Some(Rank::Refusal(..)) => Some(Said::No),
+        Some(Rank::Word(..)) => Some(Said::Yes),
+        Some(Rank::Undecided) => Some(Said::Nothing),
+        None => is_owed(ctx, visit, name).then_some(Said::Nothing),
+    }
 }
 
 /// True if an event has ended the last of these visits that was to set a variable.
@@ -205,7 +225,9 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
     let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
     let since = Vec::from_iter(way.filter(|it| it.gave > undecided.at));
     let has_sent_it = |it: &&Visit| {
-        it.decided.iter().any(|it| Some(it.revision) == vote) && !binds(ctx, it.element, name)
+        interrupted::has_approved(ctx, it)
+            && it.decided.iter().any(|it| Some(it.revision) == vote)
+            && !binds(ctx, it.element, name)
     };
     let is_sent_elsewhere = || {
         state.was_set_by_person(name)
@@ -268,7 +290,7 @@ fn is_set_on_way(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
     way.any(|it| sets(ctx, it, name))
 }
 
-fn sets(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+pub(super) fn sets(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     let answer = ctx.state().effects().get((visit.element, visit.number));
     visit.left > 0
         && !binds(ctx, visit.element, name)

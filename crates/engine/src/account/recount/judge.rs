@@ -7,7 +7,7 @@ use expr::Value;
 
 use super::{Cause, Names, Recount, Retry, began_at, can_choose_again, is_over};
 use crate::account::choices::{self, LeftOut};
-use crate::account::versions::had_other_terms;
+use crate::account::versions::can_be_judged;
 use crate::account::way::is_decision;
 use crate::account::{
     Entry, Point, calls, can_approve, can_reach, has_effect, interrupted, waivers,
@@ -134,19 +134,12 @@ impl Recount<'_, '_> {
         flows.iter().map(|it| Point::In(self.ctx.model.definition().flow(*it).target)).collect()
     }
 
-    /// True for an element that only the engine works on, and that passes one token on.
-    pub(super) fn is_plain(&self, element: ElementIndex) -> bool {
-        let source = self.ctx.element(element);
-        matches!(source.kind, ElementKind::ExclusiveGateway)
-            || (computed::gives(source) && source.outgoing.len() == 1)
-    }
-
     fn follow(&self, from: Spot, flows: &[FlowIndex], mut values: Variables) -> OtherWay {
         let (ctx, path) = (self.ctx, &self.ctx.state().branch(from.branch).path);
         let mut met = Vec::from_iter(path[from.index..].iter().map(|it| it.element));
         let mut way = OtherWay { ahead: self.targets(flows), results: Variables::new() };
         while let [Point::In(at)] = way.ahead[..]
-            && self.is_plain(at)
+            && computed::is_plain(self.ctx.element(at))
             && !met.contains(&at)
         {
             met.push(at);
@@ -168,7 +161,7 @@ impl Recount<'_, '_> {
         let meets = later.iter().position(|it| way.ahead == [Point::In(it.element)]);
         let own = meets
             .map(|at| &later[..at])
-            .filter(|all| all.iter().all(|it| self.is_plain(it.element)));
+            .filter(|all| all.iter().all(|it| computed::is_plain(self.ctx.element(it.element))));
         for (index, visit) in (from.index + 1..).zip(own.unwrap_or_default()) {
             self.passed_by.push(Spot { index, ..from });
             for name in model::results(ctx.element(visit.element)).map(Arc::from) {
@@ -308,7 +301,7 @@ impl Recount<'_, '_> {
         retry: impl FnOnce() -> Option<Retry>,
     ) -> Option<Entry> {
         let (state, visit) = (self.ctx.state(), spot.visit(self.ctx.state()));
-        if !self.judged.contains(&spot) || had_other_terms(self.ctx, visit) {
+        if !self.judged.contains(&spot) || !can_be_judged(self.ctx, spot) {
             return None;
         }
         let names = read.iter().filter(|it| self.count.other.contains_key(*it));

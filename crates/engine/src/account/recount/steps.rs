@@ -138,7 +138,10 @@ impl Recount<'_, '_> {
     fn chosen_by(&self, spot: Spot) -> Names {
         let (definition, path) =
             (self.ctx.model.definition(), &self.ctx.state().branch(spot.branch).path);
-        let before = path[..spot.index].iter().rev().take_while(|it| self.is_plain(it.element));
+        let before = path[..spot.index]
+            .iter()
+            .rev()
+            .take_while(|it| computed::is_plain(self.ctx.element(it.element)));
         let choosing = before.filter(|it| {
             can_approve(definition, Point::Out(it.element), Some(path[spot.index].element))
         });
