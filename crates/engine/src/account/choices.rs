@@ -30,6 +30,14 @@ pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
     names
 }
 
+/// True for a task that a `skipExpression` has passed.
+pub(super) fn is_passed_by_skip(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    ctx.element(visit.element).extras().skip.is_some()
+        && visit.done.is_none()
+        && visit.left > 0
+        && visit.region.is_none()
+}
+
 /// The condition that has skipped the visit of a guard.
 pub(super) fn skip_at<'a>(ctx: &Ctx<'a>, branch: LocalId, visit: &Visit) -> Option<&'a Expression> {
     let (node, rules) = (visit.element, rules_of(ctx, visit.element));

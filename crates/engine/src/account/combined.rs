@@ -8,6 +8,7 @@ pub(crate) mod call_words;
 mod grounds;
 mod inputs;
 mod outcomes;
+mod said;
 pub(crate) mod verdicts;
 
 use bpmn::ElementIndex;

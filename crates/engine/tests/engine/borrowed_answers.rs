@@ -250,3 +250,66 @@ fn a_count_of_others_beside_a_verdict_makes_no_line_read_its_refusal() {
         assert_eq!(family.state() == "pay", is_paid, "{line}");
     }
 }
+
+const EITHER: &str =
+    "xor x -> z [= lawOk = true or depOk = true], no default\nuser z assignee=z -> pay
+    job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected";
+
+fn with_rules(id: &str, rules: &str) -> String {
+    bound(id).replace("<quorate:verdict", &format!("<quorate:approval {rules}/><quorate:verdict"))
+}
+
+#[test]
+fn an_approval_that_is_given_again_outvotes_as_before() {
+    let law = with_rules("law", "guarded=\"amount\"");
+    let process = format!(
+        "start s -> law\n{law}\nflow law -> dep\n{}\nflow dep -> x\n{EITHER}",
+        bound("dep")
+    );
+    let mut family = started(&process, ASKS);
+    family.caller("complete law user=law; complete dep user=dep decision=reject");
+    family.caller("complete z user=z $amount=90; complete law user=law");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_skipped_task_outvotes_no_refusal() {
+    let deputy = with_rules("dep", "autoSkip=\"=lawOk!=null\"");
+    let mut family = started(
+        &format!("start s -> law\n{}\n{deputy}\nflow dep -> x\n{EITHER}", law_before("dep")),
+        ASKS,
+    );
+    family.caller("complete law user=law decision=reject; complete z user=z");
+    assert_stops(&mut family, "the approval in depOk is a skip", "rejected no");
+}
+
+#[test]
+fn an_undone_approval_in_a_call_outvotes_no_refusal() {
+    let [law, deputy] = ["law", "dep"].map(|it| with_rules(it, "onReject=\"line\""));
+    let called = format!(
+        "start s -> law\n{law}\nflow law -> e\nboundary t on=law duration=PT1H -> dep\n{deputy}\nflow dep -> e\nend e"
+    );
+    let process = format!(
+        "start s -> c\nflow c -> x\n{EITHER}\n<callActivity id=\"c\"><extensionElements>\
+         <zeebe:calledElement processId=\"child\" propagateAllChildVariables=\"true\"/></extensionElements></callActivity>"
+    );
+    let mut family = started(&process, &called);
+    family.child("complete law user=law");
+    family.caller("return z user=z to=previous");
+    family.child(&format!("{LATER}; complete dep user=dep decision=reject"));
+    family.caller("complete z user=z");
+    assert_stops(&mut family, "is from no decision of its task that stands", "rejected no");
+}
+
+#[test]
+fn a_skip_expression_leaves_a_shared_verdict_alone() {
+    let second = bound("fin").replace("finOk", "lawOk");
+    let second = second.replacen('>', " flowable:skipExpression=\"${amount&lt;500}\">", 1);
+    let process = format!(
+        "start s -> law\n{}\nflow law -> fin\n{second}\nflow fin -> x\n{EITHER}",
+        bound("law")
+    );
+    let mut family = started(&process, ASKS);
+    family.caller("complete law user=law $_FLOWABLE_SKIP_EXPRESSION_ENABLED=true");
+    assert_eq!(family.state(), "z");
+}

@@ -136,8 +136,7 @@ fn meanings(ctx: &Ctx<'_>, inputs: &Inputs<'_>) -> Vec<Meaning> {
         match value {
             Value::Null => {
                 if node.is_none() {
-                    let mut earlier = before(ctx, *spot);
-                    earlier.retain(|it| !is_skipped(ctx, it));
+                    let earlier = before(ctx, *spot);
                     others = verdicts::of_unanswered(ctx, &earlier, name);
                     let cut_off = earlier.iter().filter(|it| is_cut_off(ctx, it));
                     others.extend(
@@ -208,16 +207,9 @@ fn was_asked(ctx: &Ctx<'_>, spot: Spot, name: &str, node: Option<&Arc<str>>) -> 
 
 fn is_cut_off(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     visit.done.is_none()
+        && !choices::is_passed_by_skip(ctx, visit)
         && ctx.state().decision_at(visit).is_none()
         && ctx.state().account().opening(visit.element).is_some()
-}
-
-/// True for a task that a skip expression has passed.
-fn is_skipped(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let source = ctx.element(visit.element);
-    source.extras().skip.is_some()
-        && ctx.state().account().opening(visit.element).is_none()
-        && visit.called.is_empty()
 }
 
 fn has_people(ctx: &Ctx<'_>, visit: &Visit) -> bool {

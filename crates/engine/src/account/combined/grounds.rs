@@ -1,32 +1,23 @@
 //! An approval that lines have read needs grounds: its task has given it, and it still speaks for this round.
 
-use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
-use super::inputs::{Answer, Inputs, before, mapped_values};
+use super::inputs::{Answer, Inputs, before};
+use super::said::{self, Said};
 use super::{other_lines, unread, verdicts};
 use crate::account::{Entry, Point, can_approve, choices, interrupted, recount};
 use crate::back::Spot;
 use crate::ctx::Ctx;
-use crate::event::Automatic;
 use crate::instance::{Change, Visit};
 use crate::{REJECT, is_refusal};
 
-/// What has come of a visit that was to answer.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Said {
-    Nothing,
-    /// A deadline or a rule has answered.
-    ByFile,
-    Yes,
-    No,
-}
+const FOREIGN: &str = "is from no decision of its task that stands";
 
 /// What an approval lacks, and when that matters.
 enum Doubt {
-    /// It may not outvote a refusal.
-    Weak(&'static str),
-    /// It may not leave out a guard either.
+    /// It has outvoted a refusal, if it has turned the lines.
+    Outvotes(&'static str),
+    /// It may not leave out a guard.
     Foreign,
     /// It may not turn any line.
     Unanswered,
@@ -37,8 +28,8 @@ struct Round<'c> {
     spot: Spot,
     /// The oldest comes first.
     earlier: Vec<&'c Visit>,
-    /// The refusals that the lines have read, or that have led to them.
-    refusals: Vec<&'c Visit>,
+    /// The refusals that the lines have read, each with its answer, and the one that has led to them.
+    refusals: Vec<(&'c Visit, Option<&'c Answer>)>,
 }
 
 /// The debt of lines that an approval without grounds has turned.
@@ -57,7 +48,7 @@ pub(super) fn lacking(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         let (own, name) =
             (&ctx.element(visit.element).id, answer.node.as_ref().unwrap_or(&answer.name));
         let told = match doubt {
-            Doubt::Weak(why) => {
+            Doubt::Outvotes(why) => {
                 format!("the approval in {name} {why}, and outvotes a refusal at {own}")
             }
             Doubt::Unanswered => format!(
@@ -71,162 +62,163 @@ pub(super) fn lacking(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
                 )
             }
         };
-        unread(
-            ctx,
-            spot,
-            vec![answer.name.to_string()],
-            told,
-            Some(other_lines(ctx, spot, &values)),
-        )
+        let retry = other_lines(ctx, spot, &values);
+        unread(ctx, spot, vec![answer.name.to_string()], told, Some(retry))
     })
 }
 
-const FOREIGN: &str = "is from no decision of its task that stands";
-
 /// What a refusal would have given in the place of an answer. None if that is no approval.
 fn refusal_for(ctx: &Ctx<'_>, answer: &Answer) -> Option<Value> {
-    let Answer { spot, name, node, value } = answer;
+    let Answer { name, node, value, .. } = answer;
     if *value == Value::Null || node.is_some() {
         return (*value != Value::Null && !is_refusal(&value.to_text())).then(|| REJECT.into());
     }
-    let mut pairs = verdicts::pairs(ctx, name);
-    if ctx.model.stands_for_decisions(name) {
-        pairs.extend(choices::all(ctx).filter_map(|it| mapped_values(ctx, spot.branch, it, name)));
-    }
-    pairs.into_iter().find(|[yes, no]| yes == value && no != value).map(|[_, no]| no)
+    let calls = if ctx.model.has_calls() { said::standing(ctx) } else { Vec::new() };
+    let mut pairs = said::values(ctx, &calls, name).into_iter();
+    pairs.find(|[yes, no]| yes == value && no != value).map(|[_, no]| no)
 }
 
-/// None for a visit that has no part in an answer, or is skipped.
 fn said_for(ctx: &Ctx<'_>, visit: &Visit, answer: &Answer) -> Option<Said> {
-    let source = ctx.element(visit.element);
-    let is_source = match &answer.node {
-        Some(node) => *source.id == **node,
-        None if !matches!(source.kind, ElementKind::UserTask(_)) => {
-            return verdicts::said_by_call(ctx, visit, &answer.name);
+    match &answer.node {
+        Some(node) => {
+            (*ctx.element(visit.element).id == **node).then(|| said::by_task(ctx, visit))?
         }
-        None => gives(ctx, visit.element, &answer.name),
-    };
-    said_by_task(ctx, visit).filter(|_| is_source)
+        None => said::in_variable(ctx, visit, &answer.name),
+    }
 }
 
-fn said_by_task(ctx: &Ctx<'_>, visit: &Visit) -> Option<Said> {
-    match (visit.done.as_deref(), ctx.state().decision_at(visit)) {
-        (_, Some(word)) if is_refusal(word) => Some(Said::No),
-        (Some(done), _) if done.automatic == Some(Automatic::Skipped) => None,
-        (Some(done), _) if done.automatic.is_some() => Some(Said::ByFile),
-        (_, Some(_)) => Some(Said::Yes),
-        (_, None) => Some(Said::Nothing),
-    }
+/// The visits that were to give an answer before it was read, the last one first.
+fn sources<'c>(ctx: &'c Ctx<'_>, answer: &Answer) -> Vec<(&'c Visit, Said)> {
+    let earlier = before(ctx, answer.spot).into_iter();
+    let mut found = Vec::from_iter(earlier.filter_map(|it| Some((it, said_for(ctx, it, answer)?))));
+    found.sort_by_key(|it| std::cmp::Reverse(it.0.gave));
+    found
 }
 
 impl<'c> Round<'c> {
-    fn of(ctx: &'c Ctx<'_>, spot: Spot, answers: &[Answer]) -> Self {
+    fn of(ctx: &'c Ctx<'_>, spot: Spot, answers: &'c [Answer]) -> Self {
         let mut earlier = before(ctx, spot);
         earlier.sort_by_key(|it| it.gave);
-        let mut round = Self { spot, earlier, refusals: Vec::new() };
-        let read = answers.iter().filter_map(|it| round.source_of(ctx, it));
-        let decided = round.earlier.iter().rfind(|it| it.done.is_some() && !it.decided.is_empty());
-        let last = decided.and_then(|it| Some((*it, said_by_task(ctx, it)?)));
-        round.refusals = read.chain(last).filter(|it| it.1 == Said::No).map(|it| it.0).collect();
-        round
+        let read = answers.iter().filter(|it| it.value != Value::Null).filter_map(|answer| {
+            let last = sources(ctx, answer).into_iter().find(|it| it.1 != Said::Nothing)?;
+            (last.1 == Said::No).then_some((last.0, Some(answer)))
+        });
+        let last = earlier.iter().rfind(|it| it.done.is_some() && !it.decided.is_empty());
+        let last = last.filter(|it| said::by_task(ctx, it) == Some(Said::No));
+        let refusals = read.chain(last.map(|it| (*it, None))).collect();
+        Self { spot, earlier, refusals }
     }
 
-    /// The last visit that was to give an answer before that was read.
-    fn source_of(&self, ctx: &Ctx<'_>, answer: &Answer) -> Option<(&'c Visit, Said)> {
-        let read_at = answer.spot.visit(ctx.state()).gave;
-        let mut earlier = self.earlier.iter().rev().filter(|it| it.gave <= read_at);
-        earlier.find_map(|it| Some((*it, said_for(ctx, it, answer)?)))
+    fn outvotes(&self, why: &'static str) -> Option<Doubt> {
+        (!self.refusals.is_empty()).then_some(Doubt::Outvotes(why))
     }
 
     fn doubt(&self, ctx: &Ctx<'_>, answer: &Answer) -> Option<Doubt> {
-        let Some((source, said)) = self.source_of(ctx, answer) else {
-            return self.doubt_without_source(ctx, answer).filter(|_| answer.node.is_none());
-        };
-        match said {
-            Said::Yes if !self.refusals.is_empty() => {
+        let sources = sources(ctx, answer);
+        let is_skipped = sources.first().is_some_and(|it| it.1 == Said::Skipped);
+        match sources.into_iter().find(|it| it.1 != Said::Skipped) {
+            Some((source, Said::Yes)) => {
+                self.refusals.first()?;
                 let lapsed = choices::lapsed(ctx, Some(self.spot.branch));
                 if answer.node.is_none() && lapsed.contains(&source.element) {
-                    return Some(Doubt::Weak("was for other values"));
+                    return self.outvotes("was for other values");
                 }
-                let has_stood_in =
-                    self.refusals.iter().any(|it| self.has_stood_in(ctx, source, it));
-                has_stood_in.then_some(Doubt::Weak("stood in for an earlier round"))
+                self.refusals.iter().find(|it| self.has_stood_in(ctx, source, **it))?;
+                self.outvotes("stood in for an earlier round")
             }
-            // A verdict variable has lost its approval by then, but what a mapping has made stays.
-            Said::Nothing
-                if answer.node.is_none() && verdicts::pairs(ctx, &answer.name).is_empty() =>
-            {
-                // Either may have sent the same value again.
-                let is_answered = |it: &&Visit| {
-                    let is_deputy = || {
-                        interrupted::has_approved(ctx, it)
-                            && can_approve(
-                                ctx.model.definition(),
-                                Point::Out(source.element),
-                                Some(it.element),
-                            )
-                    };
-                    it.gave > source.gave && (verdicts::sets(ctx, it, &answer.name) || is_deputy())
-                };
-                let (at, change) = changed_before(ctx, answer)?;
-                (at < source.gave
-                    && is_by_its_task(ctx, change, &answer.name)
-                    && !self.earlier.iter().any(is_answered))
-                .then_some(Doubt::Unanswered)
+            // A skip behind the line of a refusal may be meant to overrule it.
+            _ if is_skipped => {
+                self.refusals.iter().find(|it| it.1.is_some())?;
+                self.outvotes("is a skip")
             }
-            _ => None,
+            _ if answer.node.is_some() => None,
+            Some((source, Said::Nothing)) => self.doubt_of_writer(ctx, answer, Some(source)),
+            Some(_) => None,
+            None => self.doubt_of_writer(ctx, answer, None),
         }
     }
 
     /// True if the lines have chosen between an approval and a refusal, and the node of that had not answered by then.
-    fn has_stood_in(&self, ctx: &Ctx<'_>, approval: &Visit, refusal: &Visit) -> bool {
+    fn has_stood_in(
+        &self,
+        ctx: &Ctx<'_>,
+        approval: &Visit,
+        (refusal, answer): (&Visit, Option<&Answer>),
+    ) -> bool {
         let lines = self.spot.visit(ctx.state()).element;
         let mut between =
             self.earlier.iter().filter(|it| (approval.gave..refusal.gave).contains(&it.gave));
         let Some(choice) = between.find(|it| it.element == lines) else { return false };
-        let then =
-            self.earlier.iter().rfind(|it| it.element == refusal.element && it.gave < choice.gave);
-        then.is_none_or(|it| match ctx.element(it.element).kind {
-            ElementKind::UserTask(_) => {
-                !matches!(said_by_task(ctx, it), Some(Said::Yes | Said::No))
-            }
-            _ => ctx.state().account().broken_off(it).is_some(),
-        })
+        let mut then =
+            self.earlier.iter().filter(|it| it.element == refusal.element && it.gave < choice.gave);
+        let said =
+            |it| answer.map_or_else(|| said::by_task(ctx, it), |answer| said_for(ctx, it, answer));
+        !then.next_back().is_some_and(|it| matches!(said(it), Some(Said::Yes | Said::No)))
     }
 
-    /// The file, a worker, a message or a caller may set such a variable, and so may somebody who overrules a refusal.
-    fn doubt_without_source(&self, ctx: &Ctx<'_>, answer: &Answer) -> Option<Doubt> {
-        let (state, name) = (ctx.state(), &answer.name);
-        if self.earlier.iter().any(|it| verdicts::sets(ctx, it, name)) {
+    /// The task has not answered, or was cut off at this visit. The file, a worker, a message or a caller may set its
+    /// variable, and so may a deputy or somebody who overrules a refusal.
+    fn doubt_of_writer(
+        &self,
+        ctx: &Ctx<'_>,
+        answer: &Answer,
+        cut_off: Option<&Visit>,
+    ) -> Option<Doubt> {
+        let (state, name, since) = (ctx.state(), &answer.name, cut_off.map_or(0, |it| it.gave));
+        // Either may have sent the same value again.
+        let answers_instead = |it: &&Visit| {
+            let is_deputy = |task: &Visit| {
+                interrupted::has_approved(ctx, it)
+                    && can_approve(
+                        ctx.model.definition(),
+                        Point::Out(task.element),
+                        Some(it.element),
+                    )
+            };
+            it.gave > since
+                && (said::is_set_by_file(ctx, it, name) || cut_off.is_some_and(is_deputy))
+        };
+        if self.earlier.iter().any(answers_instead) {
             return None;
         }
-        let weak = || (!self.refusals.is_empty()).then_some(Doubt::Weak(FOREIGN));
-        let Some((_, change)) = changed_before(ctx, answer) else {
-            return weak()
-                .filter(|_| state.parent().is_none() && !state.has_changed_since_start(name));
+        let Some((at, change)) = changed_before(ctx, answer) else {
+            let is_of_start = state.parent().is_none() && !state.has_changed_since_start(name);
+            return self.outvotes(FOREIGN).filter(|_| is_of_start);
         };
         let vote = change.writer.as_ref().map(|it| it.vote);
+        let is_by_task = state
+            .decisions()
+            .iter()
+            .any(|it| Some(it.revision) == vote && said::gives(ctx, it.element, name));
+        let is_by_call = vote.is_some() && !change.is_by_person();
+        if is_by_task || is_by_call {
+            let is_of_this_call = self.earlier.iter().any(|it| {
+                !it.called.is_empty() && (it.gave..it.left).contains(&at) && it.gave >= since
+            });
+            // A verdict variable has lost its approval by now, but what a mapping has made stays.
+            let stays = at < since && verdicts::pairs(ctx, name).is_empty();
+            return if stays {
+                Some(Doubt::Unanswered)
+            } else {
+                self.outvotes(FOREIGN).filter(|_| !is_of_this_call)
+            };
+        }
         let approver = self.earlier.iter().find(|it| {
             it.decided.iter().any(|it| Some(it.revision) == vote)
                 && interrupted::has_approved(ctx, it)
         });
         match approver {
             _ if !change.is_by_person() => None,
-            Some(own) => weak().filter(|_| self.refusals.iter().any(|it| it.gave > own.gave)),
-            None if is_by_its_task(ctx, change, name) || recount::is_offered(ctx, name) => weak(),
-            None => weak().or(Some(Doubt::Foreign)),
+            Some(own) => self
+                .refusals
+                .iter()
+                .any(|it| it.0.gave > own.gave)
+                .then_some(Doubt::Outvotes(FOREIGN)),
+            None => self
+                .outvotes(FOREIGN)
+                .or((!recount::is_offered(ctx, name)).then_some(Doubt::Foreign)),
         }
     }
-}
-
-fn gives(ctx: &Ctx<'_>, task: ElementIndex, name: &str) -> bool {
-    ctx.model.computing(name).any(|it| it.at.element() == task)
-}
-
-fn is_by_its_task(ctx: &Ctx<'_>, change: &Change, name: &str) -> bool {
-    let (vote, mut all) =
-        (change.writer.as_ref().map(|it| it.vote), ctx.state().decisions().iter());
-    all.any(|it| Some(it.revision) == vote && gives(ctx, it.element, name))
 }
 
 /// The last change of a variable before it was read.

@@ -275,10 +275,12 @@ pub(super) fn before<'c>(ctx: &'c Ctx<'_>, spot: Spot) -> Vec<&'c Visit> {
     spots_before(ctx, spot).into_iter().map(|it| it.visit(ctx.state())).collect()
 }
 
+/// After a jump back, a visit can be newer than those behind it.
 fn spots_before(ctx: &Ctx<'_>, spot: Spot) -> Vec<Spot> {
     let (state, at) = (ctx.state(), spot.visit(ctx.state()).gave);
     let own = state.way().into_iter().filter(|it| !state.is_of_another_item(it.0, spot.branch));
-    own.map(|(branch, index)| Spot { branch, index })
-        .filter(|it| it.visit(state).gave <= at)
-        .collect()
+    let is_before = |it: &Spot| {
+        it.visit(state).gave <= at || (it.branch == spot.branch && it.index < spot.index)
+    };
+    own.map(|(branch, index)| Spot { branch, index }).filter(is_before).collect()
 }

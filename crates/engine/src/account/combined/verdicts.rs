@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
-use super::grounds::Said;
+use super::said::Said;
 use super::{weight_at, word_at};
 use crate::account::weight::Weight;
 use crate::account::{
@@ -409,7 +409,9 @@ fn is_owed(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
                 || says_of_instance(there, &own).iter().any(|it| it.rank == Rank::Undecided)
         })
     };
-    (binds(ctx, visit.element, name) && visit.done.is_none())
+    (binds(ctx, visit.element, name)
+        && visit.done.is_none()
+        && !choices::is_passed_by_skip(ctx, visit))
         || has_missed(ctx, visit, name)
         || call.is_some_and(|it| called::inside(ctx, it.child, hands_back) == Some(true))
 }
