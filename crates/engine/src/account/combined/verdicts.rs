@@ -80,13 +80,15 @@ fn names(ctx: &Ctx<'_>) -> BTreeSet<String> {
     names
 }
 
+fn is_bound(ctx: &Ctx<'_>, name: &str) -> bool {
+    ctx.model.verdicts().contains(name) || (ctx.model.has_calls() && names(ctx).contains(name))
+}
+
 /// What a branch reads in the place of a stored value that is not about its way. None if it reads that value,
 /// and null if it has none.
 pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> {
     let state = ctx.state();
-    let is_bound =
-        ctx.model.verdicts().contains(name) || (ctx.model.has_calls() && names(ctx).contains(name));
-    is_bound.then(|| state.variable(branch, name))??;
+    is_bound(ctx, name).then(|| state.variable(branch, name))??;
     let says = last_says(ctx, branch, name);
     let is_shared = !matches!(state.holder_of(branch, name), Some(Holder::Branch(_)));
     let is_of_other_item = || {
@@ -152,8 +154,7 @@ pub(super) fn of_unanswered(ctx: &Ctx<'_>, visits: &[&Visit], name: &str) -> Vec
 
 /// The values that an approval and a refusal give a variable, for each task that binds it.
 pub(super) fn pairs(ctx: &Ctx<'_>, name: &str) -> Vec<[Value; 2]> {
-    if !ctx.model.verdicts().contains(name) && !(ctx.model.has_calls() && names(ctx).contains(name))
-    {
+    if !is_bound(ctx, name) {
         return Vec::new();
     }
     let [approvals, refusals] = [APPROVE, REJECT].map(|it| bound_values(ctx, name, it));
