@@ -313,3 +313,28 @@ fn a_skip_expression_leaves_a_shared_verdict_alone() {
     family.caller("complete law user=law $_FLOWABLE_SKIP_EXPRESSION_ENABLED=true");
     assert_eq!(family.state(), "z");
 }
+
+#[test]
+fn a_skip_outvotes_through_a_script_but_not_as_a_precondition() {
+    let after_reject = |formula: &str| {
+        let process = format!(
+            "start s -> law\n{}\nflow law -> hr\n{}\nflow hr -> fin\n{}\nflow fin -> n
+            eval n do=={formula} result=ok -> x\n{}",
+            with_rules("law", "autoSkip=\"=amount&lt;500\""),
+            bound("hr"),
+            bound("fin"),
+            EITHER.replace("lawOk = true or depOk = true", "ok")
+        );
+        let mut family = started(&process, ASKS);
+        family.caller(
+            "complete hr user=hr; complete fin user=fin decision=reject; complete z user=z",
+        );
+        family
+    };
+    assert_stops(
+        &mut after_reject("(lawOk~and~hrOk)~or~(hrOk~and~finOk)"),
+        "is a skip",
+        "rejected no",
+    );
+    assert_eq!(after_reject("lawOk~and~(finOk~or~hrOk)").state(), "pay");
+}

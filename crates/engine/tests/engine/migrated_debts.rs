@@ -1,7 +1,7 @@
 //! A migration makes the last check forget nothing.
 
 use crate::support::model;
-use crate::unread_answers::{ASKS, LATER, assert_stops, started};
+use crate::unread_answers::{ASKS, LATER, assert_stops, bound, started};
 
 const REST: &str =
     "user b who=fin -> pay\njob pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected";
@@ -62,4 +62,24 @@ fn an_honest_request_goes_on_in_the_new_version() {
         family.caller("complete b user=fin; complete z user=zoe");
         assert_eq!(family.state(), "pay");
     }
+}
+
+#[test]
+fn the_approval_of_a_deputy_stays_if_the_new_version_drops_that_task() {
+    let deputy = format!(
+        "boundary t on=law duration=PT1H -> dep\n{}\nflow dep -> c",
+        bound("dep").replace("depOk", "lawOk")
+    );
+    let old = format!(
+        "start s -> law\n{}\nflow law -> c\n{deputy}\nuser c who=carl -> x\nxor x -> b [= lawOk = true], no default\n{REST}",
+        bound("law")
+    );
+    let mut family = started(&old, ASKS);
+    family.caller(&format!("{LATER}; complete dep user=dep"));
+    family
+        .member(0)
+        .migrate(model(&old.replace(&deputy, "boundary t on=law duration=PT1H -> c")))
+        .unwrap();
+    family.caller("complete c user=carl; complete b user=fin");
+    assert_eq!(family.state(), "pay");
 }

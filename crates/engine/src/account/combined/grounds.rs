@@ -8,10 +8,12 @@ use super::{other_lines, unread, verdicts};
 use crate::account::{Entry, Point, can_approve, choices, interrupted, recount};
 use crate::back::Spot;
 use crate::ctx::Ctx;
+use crate::flow::route;
 use crate::instance::{Change, Visit};
-use crate::{REJECT, is_refusal};
+use crate::{APPROVE, REJECT, is_refusal};
 
 const FOREIGN: &str = "is from no decision of its task that stands";
+const SKIP: &str = "is a skip";
 
 /// What an approval lacks, and when that matters.
 enum Doubt {
@@ -47,6 +49,11 @@ pub(super) fn lacking(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         choices::would_take(ctx, spot.branch, visit, Some(&values)).first()?;
         let (own, name) =
             (&ctx.element(visit.element).id, answer.node.as_ref().unwrap_or(&answer.name));
+        if matches!(doubt, Doubt::Outvotes(SKIP))
+            && round.needs_anyway(ctx, &inputs, (answer, refusal))
+        {
+            return None;
+        }
         let told = match doubt {
             Doubt::Outvotes(why) => {
                 format!("the approval in {name} {why}, and outvotes a refusal at {own}")
@@ -113,6 +120,27 @@ impl<'c> Round<'c> {
         (!self.refusals.is_empty()).then_some(Doubt::Outvotes(why))
     }
 
+    /// True if the lines would turn without an approval even if nobody had refused. Then it outvotes nobody.
+    fn needs_anyway(&self, ctx: &Ctx<'_>, inputs: &Inputs<'_>, without: (&Answer, Value)) -> bool {
+        let approval_for = |answer: &Answer| match answer.node {
+            Some(_) => Some(APPROVE.into()),
+            None => said::values(ctx, &self.earlier, &answer.name)
+                .into_iter()
+                .next()
+                .map(|[yes, _]| yes),
+        };
+        let lifted = self.refusals.iter().filter_map(|it| Some((it.1?, approval_for(it.1?)?)));
+        let (mut others, element) = (Vec::from_iter(lifted), self.spot.visit(ctx.state()).element);
+        let chosen = |others: &[(&Answer, Value)]| {
+            let choice =
+                route::choose(ctx, self.spot.branch, element, &inputs.with_all(ctx, others));
+            choice.ok().flatten().map(|it| it.flows)
+        };
+        let with_it = chosen(&others);
+        others.push(without);
+        chosen(&others) != with_it
+    }
+
     fn doubt(&self, ctx: &Ctx<'_>, answer: &Answer) -> Option<Doubt> {
         let sources = sources(ctx, answer);
         let is_skipped = sources.first().is_some_and(|it| it.1 == Said::Skipped);
@@ -129,7 +157,7 @@ impl<'c> Round<'c> {
             // A skip behind the line of a refusal may be meant to overrule it.
             _ if is_skipped => {
                 self.refusals.iter().find(|it| it.1.is_some())?;
-                self.outvotes("is a skip")
+                self.outvotes(SKIP)
             }
             _ if answer.node.is_some() => None,
             Some((source, Said::Nothing)) => self.doubt_of_writer(ctx, answer, Some(source)),
@@ -186,6 +214,9 @@ impl<'c> Round<'c> {
             return self.outvotes(FOREIGN).filter(|_| is_of_start);
         };
         let vote = change.writer.as_ref().map(|it| it.vote);
+        if verdicts::is_forgotten(ctx, vote) {
+            return None;
+        }
         let is_by_task = state
             .decisions()
             .iter()

@@ -183,10 +183,17 @@ impl<'a> Inputs<'a> {
 
     /// What the choice would have read with another value for an answer.
     pub(super) fn with(&self, ctx: &Ctx<'_>, answer: &Answer, other: &Value) -> Variables {
+        self.with_all(ctx, &[(answer, other.clone())])
+    }
+
+    pub(super) fn with_all(&self, ctx: &Ctx<'_>, others: &[(&Answer, Value)]) -> Variables {
         let mut results = Variables::new();
         let changed = |it: &Reading, results: &Variables| {
             let mut seen = it.seen.clone();
-            let differs = it.names.contains(&answer.name) && answer.replace(&mut seen, other);
+            let mut differs = false;
+            for (answer, other) in others.iter().filter(|other| it.names.contains(&other.0.name)) {
+                differs |= answer.replace(&mut seen, other);
+            }
             seen.extend(results.clone());
             (seen, differs || results.keys().any(|name| it.names.contains(name)))
         };
@@ -212,7 +219,11 @@ impl Reading {
             let anew = computed::anew(ctx, spot.branch, element, &seen)?;
             let gives = anew.gives.ok()?;
             let is_same = results.iter().all(|it| gives.get(it.0) == Some(it.1));
-            is_same.then(|| Self { spot, names: anew.read, seen }.filled(ctx))
+            // An `or` has not read what follows its first true value.
+            let named =
+                ctx.model.readers_at(Point::Out(element)).iter().flat_map(|it| &it.computed);
+            let names = anew.read.into_iter().chain(named.cloned()).collect();
+            is_same.then(|| Self { spot, names, seen }.filled(ctx))
         })
     }
 

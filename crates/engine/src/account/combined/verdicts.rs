@@ -20,6 +20,7 @@ use crate::ctx::Ctx;
 use crate::data::{computed, evaluate};
 use crate::element::event_sub_process;
 use crate::element::handler::{self, Phase};
+use crate::event::DebtKind;
 use crate::instance::{Holder, Instance, Transition, Visit, is_digest};
 use crate::key::LocalId;
 use crate::{APPROVE, REJECT, is_refusal, model};
@@ -232,6 +233,7 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
     };
     let is_sent_elsewhere = || {
         state.was_set_by_person(name)
+            && !is_forgotten(ctx, vote)
             && stored.is_some_and(|it| bound_values(ctx, name, APPROVE).contains(it))
             && !since.iter().any(has_sent_it)
     };
@@ -252,6 +254,11 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
             || state.decisions().iter().any(is_by_vote)
             || is_sent_elsewhere()
             || pairs.any(is_by_error))
+}
+
+/// True for a vote whose task a migration has dropped. Its results stay.
+pub(super) fn is_forgotten(ctx: &Ctx<'_>, vote: Option<u64>) -> bool {
+    vote.is_some_and(|it| ctx.state().account().waived_at(DebtKind::Decision, it).is_some())
 }
 
 /// True for a task that has approved behind one which an event has ended, and that would not have followed anyway.
