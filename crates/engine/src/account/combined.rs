@@ -195,6 +195,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         answers::kept_back,
         answers::forgotten,
         grounds::lacking,
+        grounds::spared,
         answers::wants_more,
     ];
     all.into_iter().find_map(|it| it(ctx, spot))

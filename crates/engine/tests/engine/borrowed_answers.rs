@@ -338,3 +338,26 @@ fn a_skip_outvotes_through_a_script_but_not_as_a_precondition() {
     );
     assert_eq!(after_reject("lawOk~and~(finOk~or~hrOk)").state(), "pay");
 }
+
+#[test]
+fn the_initiator_spares_no_task_with_its_own_verdict() {
+    let [law, fin] = ["law", "fin"].map(|it| {
+        bound(it).replacen('>', &format!(" flowable:skipExpression=\"${{{it}Ok}}\">"), 1)
+    });
+    let process = format!(
+        "start s -> n\neval n do==false result=lawOk -> m\neval m do==false result=finOk -> d
+        user d assignee=ines -> law\n{law}\nflow law -> fin\n{fin}\nflow fin -> x
+        xor x -> pay [= lawOk and finOk], d default\njob pay pays=true -> e\nend e"
+    );
+    let [forged, mut honest] = ["$finOk=true", "$note=1"].map(|sent| {
+        let mut family = started(&process, ASKS);
+        family.caller(
+            "complete d user=ines $_FLOWABLE_SKIP_EXPRESSION_ENABLED=true; complete law user=law; complete fin user=fin decision=reject",
+        );
+        family.caller(&format!("complete d user=ines {sent}"));
+        family
+    });
+    assert!(forged.state().contains("and has skipped fin"), "{}", forged.state());
+    honest.caller("complete fin user=fin");
+    assert_eq!(honest.state(), "pay");
+}

@@ -5,9 +5,12 @@ use expr::Value;
 use super::inputs::{Answer, Inputs, before};
 use super::said::{self, Said};
 use super::{other_lines, unread, verdicts};
+use crate::account::recount::Retry;
 use crate::account::{Entry, Point, can_approve, choices, interrupted, recount};
-use crate::back::Spot;
+use crate::approval::verdict;
+use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
+use crate::data::evaluate;
 use crate::flow::route;
 use crate::instance::{Change, Visit};
 use crate::{APPROVE, REJECT, is_refusal};
@@ -72,6 +75,66 @@ pub(super) fn lacking(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         let retry = other_lines(ctx, spot, &values);
         unread(ctx, spot, vec![answer.name.to_string()], told, Some(retry))
     })
+}
+
+/// The debt of a task that is skipped for an approval in its own verdict variable, which no approver has sent.
+pub(super) fn spared(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let source = ctx.element(visit.element);
+    let (name, refusal) = verdict::variable(source, REJECT)?;
+    let skip = match said::by_task(ctx, visit) {
+        None => source.extras().skip.as_ref(),
+        Some(Said::Skipped) => rules_of(ctx, visit.element).auto_skip.as_ref(),
+        Some(_) => None,
+    }?;
+    let inputs = Inputs::of_skip(ctx, spot, skip)?;
+    let answer = inputs
+        .answers()
+        .into_iter()
+        .find(|it| it.name == name && refusal_for(ctx, it).is_some())?;
+    let values = inputs.with(ctx, &answer, &refusal);
+    let earlier = before(ctx, spot);
+    let is_sent = match changed_before(ctx, &answer) {
+        Some((_, change)) => {
+            let vote = change.writer.as_ref().map(|it| it.vote);
+            change.is_by_person()
+                && !verdicts::is_forgotten(ctx, vote)
+                && !is_of_task(ctx, vote, &name)
+                && approver(ctx, &earlier, vote).is_none()
+        }
+        None => state.parent().is_none() && !state.has_changed_since_start(&name),
+    };
+    let last = sources(ctx, &answer).into_iter().find(|it| it.1 != Said::Skipped);
+    let since = last.map_or(0, |it| it.0.gave);
+    if !is_sent
+        || last.is_some_and(|it| matches!(it.1, Said::Yes | Said::ByFile))
+        || earlier.iter().any(|it| it.gave > since && said::is_set_by_file(ctx, it, &name))
+        || evaluate::condition_with(ctx, spot.branch, skip, &values) != Ok(false)
+    {
+        return None;
+    }
+    let told = format!("the approval in {name} {FOREIGN}, and has skipped {}", source.id);
+    unread(
+        ctx,
+        spot,
+        vec![name.to_string()],
+        told,
+        visit.done.is_none().then_some(Retry::Impossible),
+    )
+}
+
+/// True for the vote of a task that gives a variable, even if it is undone.
+fn is_of_task(ctx: &Ctx<'_>, vote: Option<u64>, name: &str) -> bool {
+    ctx.state()
+        .decisions()
+        .iter()
+        .any(|it| Some(it.revision) == vote && said::gives(ctx, it.element, name))
+}
+
+/// The one among some visits that has approved with a vote.
+fn approver<'c>(ctx: &Ctx<'_>, visits: &[&'c Visit], vote: Option<u64>) -> Option<&'c Visit> {
+    let has_it = |it: &&Visit| it.decided.iter().any(|it| Some(it.revision) == vote);
+    visits.iter().copied().find(has_it).filter(|it| interrupted::has_approved(ctx, it))
 }
 
 /// What a refusal would have given in the place of an answer. None if that is no approval.
@@ -217,12 +280,8 @@ impl<'c> Round<'c> {
         if verdicts::is_forgotten(ctx, vote) {
             return None;
         }
-        let is_by_task = state
-            .decisions()
-            .iter()
-            .any(|it| Some(it.revision) == vote && said::gives(ctx, it.element, name));
         let is_by_call = vote.is_some() && !change.is_by_person();
-        if is_by_task || is_by_call {
+        if is_of_task(ctx, vote, name) || is_by_call {
             let is_of_this_call = self.earlier.iter().any(|it| {
                 !it.called.is_empty() && (it.gave..it.left).contains(&at) && it.gave >= since
             });
@@ -234,11 +293,7 @@ impl<'c> Round<'c> {
                 self.outvotes(FOREIGN).filter(|_| !is_of_this_call)
             };
         }
-        let approver = self.earlier.iter().find(|it| {
-            it.decided.iter().any(|it| Some(it.revision) == vote)
-                && interrupted::has_approved(ctx, it)
-        });
-        match approver {
+        match approver(ctx, &self.earlier, vote) {
             _ if !change.is_by_person() => None,
             Some(own) => self
                 .refusals
