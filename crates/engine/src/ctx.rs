@@ -1,12 +1,13 @@
 //! The working state of one step: the instance so far, the facts so far, and the moves still to do.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, FlowIndex};
 use serde::{Deserialize, Serialize};
 
-use crate::command::{Command, Variables};
+use crate::command::{Command, DefinitionRef, Variables};
 use crate::data::data_object;
 use crate::data::dice::Dice;
 use crate::data::evaluate::DECISIONS;
@@ -20,7 +21,7 @@ use crate::event::{
     WaitEvent,
 };
 use crate::instance::{DECISION, Holder, Instance, Place, Stage, TimerState};
-use crate::key::{LocalId, Millis};
+use crate::key::{Key, LocalId, Millis};
 use crate::library::Library;
 use crate::limits::Limits;
 use crate::model::Model;
@@ -155,6 +156,8 @@ pub(crate) struct Ctx<'a> {
     pub(crate) missing: Vec<String>,
     /// The values of calls of Java code, for the next move.
     pub(crate) answers: Answers,
+    /// What other instances run. Each is read once in a step, because the library may have to load its history.
+    definitions: RefCell<BTreeMap<Key, Option<DefinitionRef>>>,
 }
 
 /// A timer that two versions write alike.
@@ -224,7 +227,14 @@ impl<'a> Ctx<'a> {
             warnings: Vec::new(),
             missing: Vec::new(),
             answers: Answers::default(),
+            definitions: RefCell::default(),
         }
+    }
+
+    /// The definition that another instance of the family runs.
+    pub(crate) fn definition_of(&self, key: Key) -> Option<DefinitionRef> {
+        let read = || self.library.instance(key).map(|it| it.definition().clone());
+        self.definitions.borrow_mut().entry(key).or_insert_with(read).clone()
     }
 
     /// The facts so far.

@@ -165,11 +165,12 @@ pub(crate) fn undone(undone: Undoer) -> v1::DecisionUndone {
 
 /// What an instance owes, and what has changed after an approval.
 pub fn account(account: Arrears) -> (Vec<v1::Debt>, Vec<v1::LateChange>) {
-    let debt = |Debt { kind, node, people, names }| v1::Debt {
+    let debt = |Debt { kind, node, people, names, needs_move }| v1::Debt {
         kind: kind.as_str().to_owned(),
         node,
         people,
         names,
+        needs_move,
     };
     let change =
         |LateChange { name, node, approver, by }| v1::LateChange { name, node, approver, by };

@@ -11,24 +11,24 @@ use bpmn::{
 };
 use expr::Value;
 
+use super::combined::inputs::Answer;
 use super::refusals::Read;
 use super::shared_lines::has_fallen_through;
-use super::trail::{Trail, is_told_apart};
+use super::trail::Trail;
 use super::versions::had_other_terms;
 use super::{
     Entry, Point, calls, can_reach, choices, copies, handed_in, refusals, refused_ends, rests, way,
     words,
 };
 use crate::back::Spot;
-use crate::command::{Command, Variables};
+use crate::command::{Command, DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::event::{DebtKind, Outcome, OutcomeClass};
-use crate::flow::route;
-use crate::instance::{ActivityState, Instance, Measure, OUTCOME_VARIABLES, Place, Visit};
+use crate::instance::{ActivityState, Doer, Instance, Measure, OUTCOME_VARIABLES, Place, Visit};
 use crate::key::{Key, LocalId};
 use crate::model::readers::{Reader, at_place};
-use crate::model::{self, Role};
+use crate::model::{self, Model, Role};
 use crate::{approval, is_refusal};
 
 /// Reads another instance of the family. They are all kept as long as its first is.
@@ -36,6 +36,24 @@ pub(crate) fn inside<T>(ctx: &Ctx<'_>, key: Key, read: impl FnOnce(&Ctx<'_>) -> 
     let instance = ctx.library.instance(key)?;
     let model = ctx.library.model(instance.definition())?;
     Some(read(&Ctx::new(&model, ctx.library, &instance, ctx.now, ctx.limits, &Command::Cancel)))
+}
+
+/// The process that a call has started last, in the version that runs there now. No caller hears of a migration.
+pub(super) fn process(ctx: &Ctx<'_>, call: ElementIndex) -> Option<DefinitionRef> {
+    let (state, started) = (ctx.state(), ctx.state().account().called(call)?);
+    let children = |number| match &state.effects().get((call, number))?.work {
+        Doer::Call(_, children) => children.last().copied(),
+        _ => None,
+    };
+    let child = (1..=state.visits(call)).rev().find_map(children);
+    let now = child.and_then(|it| ctx.definition_of(it)).filter(|it| it.key == started.key);
+    now.or_else(|| Some(started.clone()))
+}
+
+/// Those of all calls that were made.
+pub(super) fn models(ctx: &Ctx<'_>) -> impl Iterator<Item = (ElementIndex, Arc<Model>)> {
+    let calls = ctx.state().account().calls();
+    calls.filter_map(|call| Some((call, ctx.library.model(&process(ctx, call)?)?)))
 }
 
 /// The instances that an instance waits for.
@@ -193,25 +211,27 @@ fn first_reading(
             }
         }
         let reading = || trail.conditions(at_place(readers, Point::Out(visit.element)), |_| true);
-        (trail.is_read(ctx, spot, node) || tells(ctx, spot, &ends))
+        trail.is_read(ctx, spot, node, |it| after_others(ctx, spot, it, &ends))
             && !has_fallen_through(ctx, spot, node, &reading(), &ends[1..])
     })
 }
 
-/// True if the lines of a visit have seen the first of these ends, and tell it from the others.
-fn tells(ctx: &Ctx<'_>, spot: Spot, ends: &[Variables]) -> bool {
-    let visit = spot.visit(ctx.state());
-    let Some(choice) = &visit.decision else { return false };
-    let mut seen = ends[0].iter().filter_map(|(name, own)| Some(choice.inputs.get(name)? == own));
-    let chooses_otherwise = |end: &Variables| {
-        let mut inputs = choice.inputs.clone();
-        inputs.extend(end.clone());
-        let chosen = route::choose(ctx, spot.branch, visit.element, &inputs).ok().flatten();
-        chosen.is_none_or(|it| it.flows != choice.flows)
+/// What an answer would be after each other end, if some lines, or a script for them, have seen the first of these.
+fn after_others(
+    ctx: &Ctx<'_>,
+    lines: Spot,
+    answer: &Answer,
+    ends: &[Variables],
+) -> Option<Vec<Value>> {
+    let own = ends[0].get(&answer.name)?;
+    let has_seen = match &lines.visit(ctx.state()).decision {
+        Some(choice) if answer.spot == lines => {
+            let mut seen = ends[0].iter().filter_map(|it| Some(choice.inputs.get(it.0)? == it.1));
+            seen.next() == Some(true) && seen.all(|it| it)
+        }
+        _ => answer.value == *own,
     };
-    seen.next() == Some(true)
-        && seen.all(|it| it)
-        && is_told_apart(ctx, visit, ends[1..].iter().map(chooses_otherwise))
+    has_seen.then(|| ends[1..].iter().map(|it| it[&answer.name].clone()).collect())
 }
 
 /// True if a choice at a place can read how a call has ended.

@@ -153,7 +153,7 @@ pub(super) fn is_named_in(ctx: &Ctx<'_>, name: &str) -> bool {
 
 /// Likewise, for what one call hands in.
 pub(super) fn is_named_below(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
-    let model = ctx.state().account().called(call).and_then(|it| ctx.library.model(it));
+    let model = called::process(ctx, call).and_then(|it| ctx.library.model(&it));
     model.is_none_or(|model| {
         handed(ctx.model, call, name).iter().any(|it| is_named_from(ctx, &model, it))
     })
@@ -193,7 +193,7 @@ fn sends_such(ctx: &Ctx<'_>, element: ElementIndex, counts: Such<'_>) -> bool {
     if !matches!(source.kind, ElementKind::CallActivity(_)) || !counts(ctx.model, element) {
         return super::has_effect(source) && counts(ctx.model, element);
     }
-    let model = ctx.state().account().called(element).and_then(|it| ctx.library.model(it));
+    let model = called::process(ctx, element).and_then(|it| ctx.library.model(&it));
     model.is_some_and(|it| sends_in(ctx, &it, counts))
 }
 
@@ -212,7 +212,7 @@ fn sends_in(ctx: &Ctx<'_>, model: &Model, counts: Such<'_>) -> bool {
 
 /// The process that a call has started, or else would start.
 fn process_of(ctx: &Ctx<'_>, call: ElementIndex) -> Option<DefinitionRef> {
-    ctx.state().account().called(call).cloned().or_else(|| newest_called(ctx, ctx.model, call))
+    called::process(ctx, call).or_else(|| newest_called(ctx, ctx.model, call))
 }
 
 /// True if a change of a variable concerns the people of the process that a call starts.
@@ -245,7 +245,7 @@ pub(super) fn process_guards(ctx: &Ctx<'_>, key: &str, name: &str) -> bool {
 pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     let (call, source) = (visit.element, ctx.element(visit.element));
     let (ElementKind::CallActivity(rules), Some(called)) =
-        (&source.kind, ctx.state().account().called(call))
+        (&source.kind, called::process(ctx, call))
     else {
         return false;
     };
@@ -255,7 +255,7 @@ pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bo
     let is_own = called::takes_all(source, rules)
         && ctx.state().account().was_changed(name, visit.gave, visit.left);
     let names = read.map(ToString::to_string).chain(is_own.then(|| name.to_owned()));
-    is_any_guarded(ctx, called, (names.collect(), false), &mut BTreeSet::new())
+    is_any_guarded(ctx, &called, (names.collect(), false), &mut BTreeSet::new())
 }
 
 /// True if a variable counts for a call even while it has no value: it is a field of either start, or the called

@@ -6,7 +6,7 @@
 mod answers;
 pub(crate) mod call_words;
 mod grounds;
-mod inputs;
+pub(super) mod inputs;
 mod outcomes;
 mod said;
 pub(crate) mod verdicts;

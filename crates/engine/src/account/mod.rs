@@ -13,6 +13,7 @@ pub(crate) mod words;
 pub(crate) mod refusals;
 pub(crate) mod combined;
 pub(crate) mod weight;
+mod telling;
 mod trail;
 mod shared_lines;
 pub(crate) mod own_lines;
@@ -71,6 +72,9 @@ pub struct Debt {
     pub people: Vec<String>,
     /// The variables that have changed, or the word that is not known.
     pub names: Vec<String>,
+    /// True if resolving `NOT_EARNED` asks nobody for it.
+    #[serde(default)]
+    pub needs_move: bool,
 }
 
 /// A variable that has another value than an approver saw.
@@ -228,11 +232,15 @@ pub fn owed(model: &Model, instance: &Instance) -> Vec<Debt> {
         node: model.definition().element(element).id.clone(),
         people,
         names,
+        needs_move: false,
     };
-    let missing = reading(model, instance, |ctx| last_check::missing(ctx, None)).into_iter();
-    let missing = missing.filter(|it| it.kind != DebtKind::Step);
-    let mut all: Vec<Debt> =
-        missing.map(|it| debt(it.kind, it.element, it.people, it.names)).collect();
+    let mut all = reading(model, instance, |ctx| {
+        let missing = last_check::missing(ctx, None).into_iter();
+        Vec::from_iter(missing.filter(|it| it.kind != DebtKind::Step).map(|it| Debt {
+            needs_move: !it.can_be_asked_again(ctx),
+            ..debt(it.kind, it.element, it.people, it.names)
+        }))
+    });
     for (id, open) in instance.activities().having(Measure::Tasks).take(crate::CURRENT_MAX) {
         let Some(task) = instance.task(*id).filter(|_| model.is_main(open.element)) else {
             continue;

@@ -11,7 +11,8 @@ use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex};
 use expr::{Decimal, Outline, Value};
 
 use super::own_lines::{behind, is_part_of, leads_on};
-use super::trail::{asks_more, is_result};
+use super::telling::asks_more;
+use super::trail::is_result;
 use super::way::{is_decision, reach_until};
 use super::{Point, calls};
 use crate::approval::verdict;

@@ -1,29 +1,26 @@
 //! Follows a refusal through the variables that are computed from it.
 //!
 //! Each is computed once more with an approval in its place. Lines that would choose the same with those
-//! values have not read the refusal. Where the engine can't compute a variable again, as for a decision
-//! table, a line that reads it has, unless it is a default line that can lead to an approval.
+//! values have not read the refusal. A script that joins several results counts as part of the lines. Where the
+//! engine can't compute a variable again, as for a bean, a line that reads it has, unless it is a default line that
+//! can lead to an approval.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bpmn::{Element, ElementIndex, Expression, FlowIndex};
+use bpmn::{Element, ElementIndex, Expression};
 use expr::Value;
 
-use super::way::is_decision;
-use super::{Point, can_approve, rests};
+use super::combined::inputs::{Answer, Inputs};
+use super::{Point, can_approve, rests, telling};
+use crate::APPROVE;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
-use crate::flow::route;
-use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES, Visit, is_digest};
+use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES, is_digest};
 use crate::model::Role;
 use crate::model::readers::Reader;
-use crate::{APPROVE, REJECT, is_refusal};
-
-/// Lines are tried with this many combinations of the other results that they read.
-const CASES_MAX: usize = 256;
 
 /// The variables that were computed from one refusal, and not changed since. A verdict variable is kept after a change,
 /// because it gets the refusal back behind a join or in its own run.
@@ -31,6 +28,8 @@ const CASES_MAX: usize = 256;
 pub(super) struct Trail(BTreeMap<Arc<str>, Computed>);
 
 struct Computed {
+    /// When a visit began that was the first to compute it.
+    first: u64,
     since: u64,
     /// Its value after the refusal, then after each other result. Empty if they are not known.
     values: Vec<Value>,
@@ -107,118 +106,62 @@ impl Trail {
             !has_others || matches!(it[..], [Value::Bool(one), Value::Bool(other)] if one != other)
         });
         let since = if visit.left > 0 { visit.left } else { u64::MAX };
+        let first = self.0.get(name).map_or(visit.gave, |it| it.first);
         self.0.insert(
             name.clone(),
-            Computed { since, values: values.unwrap_or_default(), has_changed: false },
+            Computed { first, since, values: values.unwrap_or_default(), has_changed: false },
         );
     }
 
-    /// True if the lines of a visit have read the refusal of a node in these variables.
-    pub(super) fn is_read(&self, ctx: &Ctx<'_>, spot: Spot, node: ElementIndex) -> bool {
+    /// True if the lines of a visit have read the refusal of a node: in these variables, or in an answer for which `itself`
+    /// gives the approvals in its place.
+    pub(super) fn is_read(
+        &self,
+        ctx: &Ctx<'_>,
+        spot: Spot,
+        node: ElementIndex,
+        itself: impl Fn(&Answer) -> Option<Vec<Value>>,
+    ) -> bool {
         let visit = spot.visit(ctx.state());
         let Some(choice) = &visit.decision else { return false };
-        let has_refusal = |(name, it): &(&Arc<str>, &Computed)| {
-            let seen = choice.inputs.get(*name);
-            seen.is_some_and(|seen| {
-                it.values.first() == Some(seen) || (!it.has_changed && !it.values.contains(seen))
-            })
-        };
-        let read: Vec<_> = self.0.iter().filter(has_refusal).collect();
-        if read.is_empty() {
-            return false;
-        }
-        if read.iter().any(|it| it.1.values.is_empty()) {
-            return !takes_default_on(ctx, visit.element, choice, node);
-        }
-        let is_other = |name: &&Arc<str>| match self.0.get(*name) {
-            Some(it) => it.values.first() != choice.inputs.get(*name),
-            None => is_result(ctx, name),
-        };
-        let others = Vec::from_iter(choice.inputs.keys().filter(is_other));
-        let cases = cases(ctx, spot, choice, &others);
-        let chosen = |inputs: &Variables| {
-            route::choose(ctx, spot.branch, visit.element, inputs).ok().flatten().map(|it| it.flows)
-        };
-        cases.into_iter().enumerate().any(|(number, [inputs, with_refusals])| {
-            let refused = if number == 0 { Some(choice.flows.clone()) } else { chosen(&inputs) };
-            let chooses_otherwise = |at: usize| {
-                let mut inputs = inputs.clone();
-                inputs
-                    .extend(read.iter().map(|(name, it)| ((*name).clone(), it.values[at].clone())));
-                chosen(&inputs) != refused
+        let is_unknown = |name: &str| self.0.get(name).is_some_and(Computed::is_unknown);
+        let inputs = Inputs::of_lines_through(ctx, spot, choice, &is_unknown);
+        let (answers, mut held, mut others) = (inputs.answers(), Vec::new(), Vec::new());
+        let mut is_out_of_sight = false;
+        for answer in answers.iter().filter(|it| !inputs.is_computed(ctx, it)) {
+            let is_made = |it: &&Computed| {
+                answer.spot == spot || it.first < answer.spot.visit(ctx.state()).gave
             };
-            // If another refusal has to be out of the way, this one must lead to the same lines by itself.
-            (inputs == with_refusals || refused == chosen(&with_refusals))
-                && is_told_apart(ctx, visit, (1..read[0].1.values.len()).map(chooses_otherwise))
-        })
+            let computed = self.0.get(&answer.name).filter(is_made);
+            is_out_of_sight |=
+                answer.value != Value::Null && computed.is_some_and(Computed::is_unknown);
+            match computed.and_then(|it| it.approvals_for(&answer.value)).or_else(|| itself(answer))
+            {
+                Some(approvals) => held.push((answer, approvals)),
+                None => others.push(answer),
+            }
+        }
+        is_out_of_sight |= held.is_empty() && choice.inputs.keys().any(|it| is_unknown(it));
+        (is_out_of_sight && !takes_default_on(ctx, visit.element, choice, node))
+            || telling::tells(ctx, (spot, &choice.flows), &inputs, &held, &others)
     }
 }
 
-/// What lines have read, and then the same with each other combination of the results in some variables. Each comes
-/// once more with the refusals that it has taken away.
-fn cases(
-    ctx: &Ctx<'_>,
-    spot: Spot,
-    choice: &Decision,
-    results: &[&Arc<str>],
-) -> Vec<[Variables; 2]> {
-    let mut found = vec![[choice.inputs.clone(), choice.inputs.clone()]];
-    for name in results {
-        let others = other_values(ctx, spot, name, &choice.inputs[*name]);
-        let more = found.iter().flat_map(|case| {
-            others.iter().map(move |(value, lifts)| {
-                let mut case = case.clone();
-                for inputs in &mut case[..if *lifts { 1 } else { 2 }] {
-                    inputs.insert((*name).clone(), value.clone());
-                }
-                case
-            })
-        });
-        let more = Vec::from_iter(more.take(CASES_MAX.saturating_sub(found.len())));
-        found.extend(more);
+impl Computed {
+    fn is_unknown(&self) -> bool {
+        self.values.is_empty() && !self.has_changed
     }
-    found
-}
 
-/// The values that a result would have after other decisions, each with true if it takes a refusal away.
-fn other_values(ctx: &Ctx<'_>, spot: Spot, name: &str, read: &Value) -> Vec<(Value, bool)> {
-    let instead_of = |read: &Value, both: [Value; 2], is_refused: bool| {
-        Vec::from_iter(both.into_iter().filter(|it| it != read).map(|it| (it, is_refused)))
-    };
-    let words = |read: &Value| {
-        instead_of(read, [APPROVE, REJECT].map(Value::from), is_refusal(&read.to_text()))
-    };
-    if let (DECISIONS, Value::Context(all)) = (name, read) {
-        let each = all.iter().filter(|it| *it.1 != Value::Null).flat_map(|(node, word)| {
-            words(word).into_iter().map(|(word, lifts)| {
-                let mut all = all.as_ref().clone();
-                all.insert(node.clone(), word);
-                (Value::Context(all.into()), lifts)
-            })
-        });
-        return each.collect();
+    /// What it would be after each approval, if it was read with the refusal.
+    fn approvals_for(&self, read: &Value) -> Option<Vec<Value>> {
+        let (refusal, approvals) = self.values.split_first()?;
+        let is_unforeseen = !self.has_changed && *read != Value::Null && !approvals.contains(read);
+        (refusal == read || is_unforeseen).then(|| approvals.to_vec())
     }
-    if name == DECISION {
-        return words(read);
-    }
-    let after = |word| value_after(ctx, spot, name, word);
-    match (after(APPROVE).zip(after(REJECT)), read) {
-        (Some(both), _) => instead_of(read, both.clone().into(), both.1 == *read),
-        (None, Value::Bool(flag)) => vec![(Value::Bool(!flag), false)],
-        (None, _) => compared_with(ctx, spot, name).into_iter().map(|it| (it, false)).collect(),
-    }
-}
-
-/// The values that the lines of a visit may compare a number or a text with, and one on each side of these.
-fn compared_with(ctx: &Ctx<'_>, spot: Spot, name: &str) -> Vec<Value> {
-    let readers = ctx.model.readers_at(Point::Out(spot.visit(ctx.state()).element)).iter();
-    let own = readers.filter(|it| it.computed.iter().any(|it| &**it == name));
-    let constants = own.flat_map(|it| ctx.model.program(&it.expression).constants()).cloned();
-    constants.chain([Value::from(""), Value::from(i64::MIN), Value::from(i64::MAX)]).collect()
 }
 
 /// What a variable that is made of one task's decision alone is after a word.
-fn value_after(ctx: &Ctx<'_>, spot: Spot, name: &str, word: &str) -> Option<Value> {
+pub(super) fn value_after(ctx: &Ctx<'_>, spot: Spot, name: &str, word: &str) -> Option<Value> {
     let source = ctx.model.computing(name).next()?;
     let task = ctx.element(source.at.element());
     let is_alone = source.names_only(task) && ctx.model.stands_for_decisions(name);
@@ -231,32 +174,6 @@ fn value_after(ctx: &Ctx<'_>, spot: Spot, name: &str, word: &str) -> Option<Valu
 pub(super) fn as_said(task: &Element, word: &str) -> Variables {
     let all = Variables::from([(task.id.as_str().into(), word.into())]);
     [(DECISION.into(), word.into()), (DECISIONS.into(), Value::Context(all.into()))].into()
-}
-
-/// Whether lines tell a refusal from an approval. `differs` says for each approval in its place whether they would
-/// choose otherwise: first for one without a name, then for each approving end of a called process.
-pub(super) fn is_told_apart(
-    ctx: &Ctx<'_>,
-    visit: &Visit,
-    differs: impl Iterator<Item = bool>,
-) -> bool {
-    matches!(differs.collect::<Vec<_>>().as_slice(), [first, named @ ..]
-        if *first || (named.contains(&true) && (!named.contains(&false) || asks_more(ctx, visit))))
-}
-
-/// True if the lines that a visit has taken lead to people whom another line would spare. They can overrule.
-pub(super) fn asks_more(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let (definition, flows) = (ctx.model.definition(), ctx.element(visit.element).outgoing.iter());
-    let is_taken = |flow: &&FlowIndex| visit.decision.iter().any(|it| it.flows.contains(flow));
-    let (taken, others): (Vec<_>, Vec<_>) = flows.partition(is_taken);
-    let avoids = |flows: &[&FlowIndex], node| {
-        flows
-            .iter()
-            .any(|it| can_approve(definition, Point::In(definition.flow(**it).target), Some(node)))
-    };
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
-    let mut nodes = all.filter(|it| is_decision(it.1));
-    nodes.any(|(node, _)| !avoids(&taken, node) && avoids(&others, node))
 }
 
 /// True for a variable that holds a decision or the end of a call, or is computed from one.

@@ -163,6 +163,15 @@ pub(super) fn with_kept_ways<'v>(
     all
 }
 
+/// A payment on a way that waits to be passed over. In another version, that way would be walked again.
+pub(crate) fn kept_payment(ctx: &Ctx<'_>) -> Option<ElementIndex> {
+    let state = ctx.state();
+    let last = state.branches().values().filter_map(|it| it.path.last());
+    let mut kept = with_kept_ways(state, last.filter(|it| it.straight_back.is_some())).into_iter();
+    let is_paid = |it: &&Visit| it.left > 0 && calls::leads_to_payment(ctx, it.element);
+    kept.find(is_paid).map(|it| it.element).filter(|_| !state.account().went_back_by_itself())
+}
+
 /// A visit, with those of its runs.
 pub(super) fn with_runs<'v>(state: &'v Instance, visit: &'v Visit) -> Vec<&'v Visit> {
     if state.forks_at(visit) {

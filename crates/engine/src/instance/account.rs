@@ -254,8 +254,8 @@ impl Account {
         self.seldom.as_ref()?.called.get(&call)
     }
 
-    pub(crate) fn all_called(&self) -> impl Iterator<Item = (ElementIndex, &DefinitionRef)> {
-        self.seldom.iter().flat_map(|it| &it.called).map(|(call, it)| (*call, it))
+    pub(crate) fn calls(&self) -> impl Iterator<Item = ElementIndex> {
+        self.seldom.iter().flat_map(|it| it.called.keys().copied())
     }
 
     fn seldom(&mut self) -> &mut Seldom {

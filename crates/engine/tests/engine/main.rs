@@ -71,6 +71,7 @@ mod mapped_tasks;
 mod models;
 mod notices;
 mod borrowed_answers;
+mod scripts_as_lines;
 mod cards;
 mod probes;
 mod receivers;

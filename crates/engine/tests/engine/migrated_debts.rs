@@ -1,5 +1,6 @@
 //! A migration makes the last check forget nothing.
 
+use crate::one_account::Family;
 use crate::support::model;
 use crate::unread_answers::{ASKS, LATER, assert_stops, bound, started};
 
@@ -82,4 +83,30 @@ fn the_approval_of_a_deputy_stays_if_the_new_version_drops_that_task() {
         .unwrap();
     family.caller("complete c user=carl; complete b user=fin");
     assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_caller_keeps_to_the_guards_of_the_version_that_its_call_has_moved_to() {
+    let caller = format!("start s -> c\nONE_WAY\nflow c -> b\n{REST}");
+    let unguarded = ASKS.replace(" +guarded=amount", "");
+    for (old, new, then) in [(&*unguarded, ASKS, "c"), (ASKS, &unguarded, "pay")] {
+        let mut family = Family::start(&caller, old);
+        family.member(1).migrate(model(new)).unwrap();
+        family.child("complete a user=tom");
+        family.caller("complete b user=fin $amount=900");
+        assert_eq!(family.state(), then);
+    }
+}
+
+#[test]
+fn an_instance_stays_while_it_is_to_go_straight_back_past_a_payment() {
+    let process = format!("start s -> a\nuser a who=ann -> adv\njob adv pays=true -> b\n{REST}");
+    let mut family = started(&process, ASKS);
+    family.caller("complete a user=ann; complete-job adv");
+    family.caller("return b user=fin to=a resubmit=straight_back");
+    let refusal = family.member(0).migrate(model(&process)).unwrap_err();
+    assert!(refusal.to_string().contains("straight back past adv"), "{refusal}");
+    family.caller("complete a user=ann");
+    family.member(0).migrate(model(&process)).unwrap();
+    assert_eq!(family.state(), "b");
 }

@@ -177,8 +177,8 @@ fn definition_called_at(
     model: &Model,
     element: ElementIndex,
 ) -> Option<DefinitionRef> {
-    let last = ctx.state().account().called(element).filter(|_| std::ptr::eq(model, ctx.model));
-    last.cloned().or_else(|| newest_called(ctx, model, element))
+    let last = std::ptr::eq(model, ctx.model).then(|| called::process(ctx, element));
+    last.flatten().or_else(|| newest_called(ctx, model, element))
 }
 
 pub(super) fn elements(model: &Model) -> impl Iterator<Item = ElementIndex> {

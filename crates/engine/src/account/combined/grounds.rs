@@ -1,12 +1,15 @@
 //! An approval that lines have read needs grounds: its task has given it, and it still speaks for this round.
 
+use bpmn::ElementIndex;
 use expr::Value;
 
 use super::inputs::{Answer, Inputs, before};
 use super::said::{self, Said};
 use super::{other_lines, unread, verdicts};
 use crate::account::recount::Retry;
-use crate::account::{Entry, Point, can_approve, choices, interrupted, recount};
+use crate::account::{
+    Entry, Point, can_approve, can_reach, choices, interrupted, recount, tokens, way,
+};
 use crate::approval::verdict;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -26,6 +29,8 @@ enum Doubt {
     Foreign,
     /// It may not turn any line.
     Unanswered,
+    /// Neither may this, which a bystander has written over the refusal of a node.
+    Overwrites(ElementIndex),
 }
 
 /// The lines of a visit, and the way to them.
@@ -64,6 +69,10 @@ pub(super) fn lacking(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
             Doubt::Unanswered => format!(
                 "the lines of {own} have read {name}, whose task has timed out since it approved"
             ),
+            Doubt::Overwrites(node) => format!(
+                "the approval in {name} {FOREIGN}, and has replaced the refusal of {} at {own}",
+                ctx.element(node).id
+            ),
             Doubt::Foreign => {
                 let guard = *choices::guards_for(ctx, spot.branch, visit, &values).first()?;
                 format!(
@@ -95,13 +104,7 @@ pub(super) fn spared(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let values = inputs.with(ctx, &answer, &refusal);
     let earlier = before(ctx, spot);
     let is_sent = match changed_before(ctx, &answer) {
-        Some((_, change)) => {
-            let vote = change.writer.as_ref().map(|it| it.vote);
-            change.is_by_person()
-                && !verdicts::is_forgotten(ctx, vote)
-                && !is_of_task(ctx, vote, &name)
-                && approver(ctx, &earlier, vote).is_none()
-        }
+        Some((_, change)) => is_by_bystander(ctx, &earlier, change, &name),
         None => state.parent().is_none() && !state.has_changed_since_start(&name),
     };
     let last = sources(ctx, &answer).into_iter().find(|it| it.1 != Said::Skipped);
@@ -121,6 +124,15 @@ pub(super) fn spared(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         told,
         visit.done.is_none().then_some(Retry::Impossible),
     )
+}
+
+/// True if a person has changed a variable, but not with an approval among some visits, nor in a task that gives it.
+fn is_by_bystander(ctx: &Ctx<'_>, visits: &[&Visit], change: &Change, name: &str) -> bool {
+    let vote = change.writer.as_ref().map(|it| it.vote);
+    change.is_by_person()
+        && !verdicts::is_forgotten(ctx, vote)
+        && !is_of_task(ctx, vote, name)
+        && approver(ctx, visits, vote).is_none()
 }
 
 /// True for the vote of a task that gives a variable, even if it is undone.
@@ -224,9 +236,42 @@ impl<'c> Round<'c> {
             }
             _ if answer.node.is_some() => None,
             Some((source, Said::Nothing)) => self.doubt_of_writer(ctx, answer, Some(source)),
+            Some((source, Said::No)) => {
+                let (at, change) = changed_before(ctx, answer)?;
+                let is_reset =
+                    |it: &&Visit| it.gave > at && said::is_set_by_file(ctx, it, &answer.name);
+                (change.writer.is_some()
+                    && is_by_bystander(ctx, &self.earlier, change, &answer.name)
+                    && !self.earlier.iter().any(is_reset)
+                    && !self.asks_anew(ctx, source.element, &answer.name))
+                .then_some(Doubt::Overwrites(source.element))
+            }
             Some(_) => None,
             None => self.doubt_of_writer(ctx, answer, None),
         }
+    }
+
+    /// True if the lines lead back to a node that has refused, or on to somebody who decides in its place. Then their
+    /// variable has only said that the request goes on.
+    fn asks_anew(&self, ctx: &Ctx<'_>, refused: ElementIndex, name: &str) -> bool {
+        let (definition, lines) = (ctx.model.definition(), self.spot.visit(ctx.state()));
+        let stands_in = |node| {
+            said::gives(ctx, node, name) || can_approve(definition, Point::Out(refused), Some(node))
+        };
+        let taken = lines.decision.iter().flat_map(|it| &it.flows);
+        let taken = taken.map(|it| Point::In(definition.flow(*it).target));
+        let later = way::since(definition, ctx.state(), lines);
+        let ahead = can_reach(
+            definition,
+            tokens(ctx.state()).into_iter().map(|it| it.1),
+            Some(lines.element),
+        );
+        can_reach(definition, taken, Some(lines.element)).contains(&Point::In(refused))
+            || later.iter().any(|it| interrupted::has_approved(ctx, it) && stands_in(it.element))
+            || ahead
+                .into_iter()
+                .map(Point::element)
+                .any(|it| way::is_decision(ctx.element(it)) && stands_in(it))
     }
 
     /// True if the lines have chosen between an approval and a refusal, and the node of that had not answered by then.

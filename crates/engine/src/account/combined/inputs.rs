@@ -20,13 +20,13 @@ use crate::{APPROVE, REJECT, model};
 
 /// A value that was read.
 #[derive(Clone)]
-pub(super) struct Answer {
+pub(in crate::account) struct Answer {
     /// Who has read it.
-    pub(super) spot: Spot,
-    pub(super) name: Arc<str>,
+    pub(in crate::account) spot: Spot,
+    pub(in crate::account) name: Arc<str>,
     /// The id of the node, if the variable has the answers of all.
-    pub(super) node: Option<Arc<str>>,
-    pub(super) value: Value,
+    pub(in crate::account) node: Option<Arc<str>>,
+    pub(in crate::account) value: Value,
 }
 
 impl Answer {
@@ -55,7 +55,7 @@ struct Reading {
 }
 
 #[derive(Clone)]
-pub(super) struct Inputs<'a> {
+pub(in crate::account) struct Inputs<'a> {
     /// Those of the choice.
     conditions: Vec<&'a Expression>,
     own: Reading,
@@ -65,6 +65,16 @@ pub(super) struct Inputs<'a> {
 
 impl<'a> Inputs<'a> {
     pub(super) fn of_lines(ctx: &Ctx<'a>, spot: Spot, choice: &Decision) -> Self {
+        Self::of_lines_through(ctx, spot, choice, &|name| may_hold_answers(ctx, name))
+    }
+
+    /// The same, with the scripts of only some variables.
+    pub(in crate::account) fn of_lines_through(
+        ctx: &Ctx<'a>,
+        spot: Spot,
+        choice: &Decision,
+        follows: &dyn Fn(&str) -> bool,
+    ) -> Self {
         let (visit, mut seen) = (spot.visit(ctx.state()), choice.inputs.clone());
         let names = BTreeSet::from_iter(choices::read_at(ctx, visit.element).cloned());
         // What has a value only since then was not there to read.
@@ -79,6 +89,7 @@ impl<'a> Inputs<'a> {
             ctx,
             flows.filter_map(|it| it.condition.as_ref()).collect(),
             Reading { spot, names, seen },
+            follows,
         )
     }
 
@@ -89,15 +100,21 @@ impl<'a> Inputs<'a> {
         let holds =
             |it: &Variables| evaluate::condition_with(ctx, spot.branch, skip, it) == Ok(true);
         let seen = seen_at(ctx, spot).into_iter().find(holds)?;
-        Some(Self::of(ctx, vec![skip], Reading { spot, names, seen }.filled(ctx)))
+        Some(Self::of(ctx, vec![skip], Reading { spot, names, seen }.filled(ctx), &|name| {
+            may_hold_answers(ctx, name)
+        }))
     }
 
-    fn of(ctx: &Ctx<'_>, conditions: Vec<&'a Expression>, own: Reading) -> Self {
+    fn of(
+        ctx: &Ctx<'_>,
+        conditions: Vec<&'a Expression>,
+        own: Reading,
+        follows: &dyn Fn(&str) -> bool,
+    ) -> Self {
         let is_made = |name: &Arc<str>| {
             let mut scripts =
                 ctx.model.definition().elements.iter().filter(|it| computed::gives(it));
-            (ctx.model.has_calls() || ctx.model.is_computed_from_result(name))
-                && scripts.any(|it| model::results(it).any(|it| it == &**name))
+            follows(name) && scripts.any(|it| model::results(it).any(|it| it == &**name))
         };
         let results = |it: &Reading| {
             let made = it.seen.iter().filter(|read| it.names.contains(read.0) && is_made(read.0));
@@ -118,7 +135,7 @@ impl<'a> Inputs<'a> {
         Self { conditions, own, scripts }
     }
 
-    pub(super) fn answers(&self) -> Vec<Answer> {
+    pub(in crate::account) fn answers(&self) -> Vec<Answer> {
         let mut found = Vec::new();
         for Reading { spot, names, seen } in [&self.own].into_iter().chain(&self.scripts) {
             for name in names {
@@ -168,7 +185,7 @@ impl<'a> Inputs<'a> {
         let is_other = |it: &Answer| {
             (&it.name, &it.node) != (&answer.name, &answer.node)
                 && (it.node.is_some()
-                    || ctx.model.stands_for_decisions(&it.name) && !self.is_made(ctx, &it.name))
+                    || ctx.model.stands_for_decisions(&it.name) && !self.is_computed(ctx, it))
         };
         self.answers()
             .into_iter()
@@ -176,9 +193,12 @@ impl<'a> Inputs<'a> {
             .any(|it| turns(&self.with(ctx, &it, &Value::Null)))
     }
 
-    fn is_made(&self, ctx: &Ctx<'_>, name: &str) -> bool {
-        let scripts = self.scripts.iter().map(|it| ctx.element(it.spot.visit(ctx.state()).element));
-        scripts.flat_map(model::results).any(|it| it == name)
+    /// True if one of the scripts has made an answer.
+    pub(in crate::account) fn is_computed(&self, ctx: &Ctx<'_>, answer: &Answer) -> bool {
+        let reader = self.scripts.iter().position(|it| it.spot == answer.spot);
+        let earlier = self.scripts[reader.map_or(0, |it| it + 1)..].iter();
+        let earlier = earlier.map(|it| ctx.element(it.spot.visit(ctx.state()).element));
+        earlier.flat_map(model::results).any(|it| *it == *answer.name)
     }
 
     /// What the choice would have read with another value for an answer.
@@ -186,7 +206,11 @@ impl<'a> Inputs<'a> {
         self.with_all(ctx, &[(answer, other.clone())])
     }
 
-    pub(super) fn with_all(&self, ctx: &Ctx<'_>, others: &[(&Answer, Value)]) -> Variables {
+    pub(in crate::account) fn with_all(
+        &self,
+        ctx: &Ctx<'_>,
+        others: &[(&Answer, Value)],
+    ) -> Variables {
         let mut results = Variables::new();
         let changed = |it: &Reading, results: &Variables| {
             let mut seen = it.seen.clone();
@@ -236,6 +260,10 @@ impl Reading {
         }
         self
     }
+}
+
+fn may_hold_answers(ctx: &Ctx<'_>, name: &str) -> bool {
+    ctx.model.has_calls() || ctx.model.is_computed_from_result(name)
 }
 
 /// The decisions at a visit, and the variables that have changed since. Verdicts without an answer are null the first

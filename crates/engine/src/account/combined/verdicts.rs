@@ -71,12 +71,9 @@ pub(crate) fn combine(ctx: &mut Ctx<'_>, branch: LocalId) {
 /// The bound variables of the process, and what its calls may hand back of those of the called ones.
 fn names(ctx: &Ctx<'_>) -> BTreeSet<String> {
     let mut names = ctx.model.verdicts().clone();
-    for (call, called) in ctx.state().account().all_called() {
-        let called = ctx.library.model(called);
-        if let Some(called) = called.filter(|it| !it.verdicts().is_empty()) {
-            names.extend(called.verdicts().iter().cloned());
-            names.extend(calls::outputs(ctx, call).filter_map(|it| it.target.first().cloned()));
-        }
+    for (call, called) in called::models(ctx).filter(|it| !it.1.verdicts().is_empty()) {
+        names.extend(called.verdicts().iter().cloned());
+        names.extend(calls::outputs(ctx, call).filter_map(|it| it.target.first().cloned()));
     }
     names
 }
@@ -132,8 +129,7 @@ fn bound_values(ctx: &Ctx<'_>, name: &str, word: &str) -> Vec<Value> {
     let value = |it: &Element| Some(verdict::variable(it, word)?.1);
     let own = choices::all(ctx).filter(|it| binds(ctx, *it, name));
     let mut found = Vec::from_iter(own.filter_map(|it| value(ctx.element(it))));
-    let called = ctx.state().account().all_called().filter_map(|it| ctx.library.model(it.1));
-    for model in called.filter(|_| !ctx.model.verdicts().contains(name)) {
+    for (_, model) in called::models(ctx).filter(|_| !ctx.model.verdicts().contains(name)) {
         found.extend(model.definition().elements.iter().filter_map(value));
     }
     found

@@ -1,11 +1,11 @@
 //! Whether a line that was taken has read a refusal. The lines are evaluated again, with an approval in its place.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-use bpmn::{FlowIndex, Repeat};
+use bpmn::Repeat;
 use expr::Value;
 
+use crate::account::combined::inputs::Answer;
 use crate::account::shared_lines::has_fallen_through;
 use crate::account::trail::Trail;
 use crate::account::versions::had_other_terms;
@@ -15,14 +15,10 @@ use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::flow::route;
-use crate::instance::{DECISION, Decision};
+use crate::instance::DECISION;
 use crate::model::Role;
 use crate::model::readers::Reader;
 use crate::{APPROVE, REJECT, is_refusal};
-
-/// The decisions of this many other nodes are tried in every combination.
-const COMBINED_MAX: usize = 6;
 
 /// A place that a token has passed, and where an expression can read a decision.
 pub(super) struct Reading {
@@ -130,7 +126,9 @@ pub(super) fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) 
             has_fallen_through(ctx, *spot, entry.element, &reading, &[Variables::new()])
         };
         let is_told = || {
-            trail.is_read(ctx, *spot, entry.element) || tells(ctx, *spot, choice, &node.id, is_last)
+            let itself =
+                |it: &Answer| holds(ctx, readings, entry, it).then(|| vec![APPROVE.into()]);
+            trail.is_read(ctx, *spot, entry.element, itself)
         };
         if is_old || (is_told() && !is_shared()) {
             return Read::At(*spot);
@@ -163,45 +161,14 @@ fn results(ctx: &Ctx<'_>, entry: &Entry, reader: &Reader, is_last: bool) -> [Var
     })
 }
 
-/// True if the lines of a visit tell the refusal of a node from an approval: with the variables
-/// that they saw, and with any decisions of the other nodes, it changes their choice. If that needs another
-/// refusal out of the way, this one must lead to the same lines by itself.
-fn tells(ctx: &Ctx<'_>, spot: Spot, choice: &Decision, node: &str, is_last: bool) -> bool {
-    let element = spot.visit(ctx.state()).element;
-    let said = match choice.inputs.get(DECISIONS) {
-        Some(Value::Context(said)) => said.as_ref().clone(),
-        _ => Variables::new(),
-    };
-    let is_no = |word: &Value| matches!(word, Value::String(word) if is_refusal(word));
-    let is_other = |(id, word): &(&Arc<str>, &Value)| &***id != node && **word != Value::Null;
-    let others: Vec<&Arc<str>> = said.iter().filter(is_other).map(|(id, _)| id).collect();
-    let chosen = |refuses: &dyn Fn(usize) -> Option<bool>, approves: bool| {
-        let (mut inputs, mut said) = (choice.inputs.clone(), said.clone());
-        for (at, id) in others.iter().enumerate() {
-            let word = refuses(at).map(|it| Value::from(if it { REJECT } else { APPROVE }));
-            said.extend(word.map(|word| ((*id).clone(), word)));
+/// True if an answer is that refusal, in `decision` or `decisions`.
+fn holds(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry, answer: &Answer) -> bool {
+    let is_own = || match &answer.node {
+        Some(node) => **node == *ctx.element(entry.element).id,
+        None => {
+            let reader = || readings.iter().rfind(|it| it.spot == answer.spot);
+            &*answer.name == DECISION && reader().is_some_and(|it| it.last.contains(&entry.id))
         }
-        let own =
-            said.get_mut(node).into_iter().chain(inputs.get_mut(DECISION).filter(|_| is_last));
-        own.filter(|word| approves && is_no(word)).for_each(|word| *word = Value::from(APPROVE));
-        inputs.entry(DECISIONS.into()).and_modify(|it| *it = Value::Context(said.into()));
-        route::choose(ctx, spot.branch, element, &inputs).ok().flatten().map(|it| it.flows)
     };
-    let matters = |refuses: &dyn Fn(usize) -> Option<bool>| {
-        let mut others = others.iter().enumerate();
-        let lifts = others.any(|(at, id)| refuses(at) == Some(false) && is_no(&said[*id]));
-        let refused = chosen(refuses, false);
-        refused != chosen(refuses, true) && (!lifts || refused.as_ref() == Some(&choice.flows))
-    };
-    let is_same = |flows: Option<Vec<FlowIndex>>| flows.as_ref() == Some(&choice.flows);
-    // Refusals that cancel each other out have come to the line of approvals.
-    if is_same(chosen(&|_| Some(false), true)) && !is_same(chosen(&|_| None, true)) {
-        return false;
-    }
-    let combinations = 0..1usize << others.len().min(COMBINED_MAX);
-    matters(&|_| None)
-        || (0..=others.len()).any(|count| matters(&|at| Some(at < count)))
-        || combinations
-            .into_iter()
-            .any(|bits| matters(&|at| Some(at < COMBINED_MAX && bits >> at & 1 == 1)))
+    matches!(&answer.value, Value::String(word) if is_refusal(word)) && is_own()
 }

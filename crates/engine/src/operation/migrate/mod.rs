@@ -51,6 +51,12 @@ pub(crate) fn step(
     let versions = Versions { old: ctx.model, new: &model, indexes: &indexes };
     check_votes(&versions, before).map_err(refusal)?;
     crate::account::rules::migration::check(&ctx, &model, &indexes).map_err(refusal)?;
+    if let Some(payment) = crate::back::kept_payment(&ctx) {
+        let id = &ctx.element(payment).id;
+        return Err(refusal(format!(
+            "a return is to go straight back past {id}, which another version would pay again; migrate after the new submit"
+        )));
+    }
     let left_behind = crate::account::interrupted::left_behind::nodes(&ctx);
     let objections = Objections::of(&ctx);
     let closed = versions.close(&mut ctx).map_err(refusal)?;
