@@ -261,34 +261,54 @@ test('a move names what it waives before it is done, and the time line keeps tha
   await look(page, 'waived');
 });
 
-test('a request that has not earned its approval says what is missing, and is asked again or waived', async t => {
-  // Only a fault of the engine raises NOT_EARNED, so the page gets another incident under that code.
-  await server.deploy(payment('unearned', task('cfo', 'CFO', '', 'old')));
+test('a request that has not earned its approval says what is missing, and is asked again', async t => {
+  const lines = `<exclusiveGateway id="large" default="past"/><sequenceFlow id="past" sourceRef="large" targetRef="end"/>
+    <sequenceFlow id="to-cfo" sourceRef="large" targetRef="cfo">
+      <conditionExpression>= decision = "approved"</conditionExpression></sequenceFlow>
+    <sequenceFlow id="to-large" sourceRef="head" targetRef="large"/>`;
+  const file = payment('unearned', task('head', 'Head', '', 'mia'), task('cfo', 'CFO', 'guarded="amount"', 'dora'));
+  await server.deploy(file.replace(/<sequenceFlow id="to-cfo".*?>/, lines));
   const key = await start('unearned', 'ines', { amount: 100 });
-  const page = await server.open(t, '/', { user: ADMIN.user });
-  await page.route(`**/v1/instances/${key}`, async route => {
-    const json = await (await route.fetch()).json();
-    for (const it of json.standing.incidents) it.code = 'NOT_EARNED';
-    json.standing.owed = [
-      { kind: 'value', node: 'cfo', people: ['dora'], names: ['amount'] },
-      { kind: 'refusal', node: 'cfo', people: ['lea'], names: [] },
-    ];
-    await route.fulfill({ json });
-  });
-  await page.goto(`/instances/${key}`);
+  await approve(key, 'mia');
+  const page = await server.open(t, `/instances/${key}`, { user: ADMIN.user });
   await sees(page, 'It has stopped, because an approval is missing.');
-  await sees(page, 'CFO: the rejection by Lea Novak still stands');
   await look(page, 'unearned-approval');
   await page.getByRole('link', { name: 'See why' }).click();
-  await sees(page.getByRole('region', { name: 'Incident' }), 'CFO: Amount changed after the approval');
+  await sees(page.getByRole('region', { name: 'Incident' }), 'its decision was no approval');
   await look(page, 'unearned');
-  const orderOf = async act => (await Promise.all([page.waitForRequest('**/mend-incidents'), act]))[0].postDataJSON();
-  assert.equal((await orderOf(button(page, 'Ask again').click())).skip, undefined);
+  await button(page, 'Ask again').click();
+  await isWith(key, 'dora');
+});
+
+test('a waiver that a change has outdated is moved back or waived again, and the time line has the reason', async t => {
+  const steps = [task('head', 'Head', 'guarded="amount"', 'mia'), task('cfo', 'CFO', '', 'dora')];
+  await server.deploy(payment('outdated', ...steps));
+  const stopped = async () => {
+    const key = await start('outdated', 'ines', { amount: 100 });
+    await server.post(`/v1/instances/${key}/reroute`, { to: 'cfo', operator: ADMIN, reason: 'It is small' });
+    await server.post(`/v1/instances/${key}/variables`, { variables: { amount: 90_000 } });
+    await approve(key, 'dora');
+    return key;
+  };
+  const [moved, waived] = [await stopped(), await stopped()];
+  const page = await server.open(t, `/operate/instances/${moved}`, { user: ADMIN.user });
+  const dialog = page.getByRole('dialog');
+  await sees(page.getByRole('region', { name: 'Incident' }), 'Head: Amount changed after this step was passed');
+  assert.equal(await button(page, 'Ask again').count(), 0);
+  await look(page, 'outdated-waiver');
+  await button(page, 'Move it back …').click();
+  await dialog.getByLabel('Reason').fill('It is not small any more');
+  await button(dialog, 'Move').click();
+  await isWith(moved, 'mia');
+
+  await page.goto(`/operate/instances/${waived}`);
   await button(page, 'Waive …').click();
   await page.getByLabel('Reason').fill('The board has agreed');
   await look(page, 'waive');
-  const { skip, reason } = await orderOf(button(page, 'Waive and go on').click());
-  assert.deepEqual([skip, reason], [true, 'The board has agreed']);
+  await button(page, 'Waive and go on').click();
+  await until('it has ended', async () => (await standing(waived)).outcome?.class === 'completed');
+  await page.goto(`/instances/${waived}`);
+  await sees(page.getByRole('complementary'), 'The board has agreed');
 });
 
 test('a migration names the step that it drops before it is done', async t => {

@@ -140,9 +140,11 @@ export function deedsOf({ trace, standing }: Case): Deed[] {
   const voted = new Set<string>();
   const signatures = new Map<string, Schema['Signature']>();
   let written: Fact | undefined;
+  let skipped: Fact | undefined;
   for (const fact of trace) {
     const visit = visitOf(fact);
     if (fact.kind === 'variables.set') written = fact;
+    if (fact.kind === 'incident.skipped') skipped = fact;
     if (fact.kind === 'task.waits' && written?.at === fact.at) askAgain(deeds, fact, written);
     if (fact.kind === 'task.opened') openedAt.set(visit, fact.at);
     if (fact.kind === 'task.decided') voted.add(visit);
@@ -157,7 +159,9 @@ export function deedsOf({ trace, standing }: Case): Deed[] {
       continue;
     }
     const began = (isDecision(fact) || fact.kind === 'task.returned') && openedAt.get(visit);
-    deeds.push({ fact, isUndone: false, tookMs: began ? Date.parse(fact.at) - Date.parse(began) : undefined });
+    // The reason for a waiver is given with the skip of its incident.
+    const told = fact.kind === 'debt.waived' && skipped?.at === fact.at ? { ...fact, message: skipped.message } : fact;
+    deeds.push({ fact: told, isUndone: false, tookMs: began ? Date.parse(fact.at) - Date.parse(began) : undefined });
   }
   for (const deed of deeds.filter(it => isDecision(it.fact))) {
     const { node, operator, at } = deed.fact;

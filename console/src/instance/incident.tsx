@@ -6,6 +6,7 @@ import { definitionOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { may } from '../api/session';
 import { causeOf } from '../api/troubles';
+import { partsOf } from '../diagram/model';
 import { Asking, Entry, textIn } from '../kit/asking';
 import { closeDialog, Dialog, openDialog, toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
@@ -14,6 +15,7 @@ import { NOT_EARNED, Owed } from '../kit/owed';
 import { Original, Refusal } from '../kit/parts';
 import { RULE_BROKEN } from '../rules/standing';
 import { capital, clockWithSeconds, count, duration, isChinese, number, since, t } from '../words';
+import { Move, targetsOf } from './acts';
 import { attemptsOf, type Seen } from './facts';
 import { GiveTo } from './give';
 import { mend, order } from './mend';
@@ -119,6 +121,12 @@ function Waive({ opened, incident }: { opened: Instance; incident: Incident }) {
   );
 }
 
+/** Proposes the node that is owed, if it is one that a request can be moved to. */
+function MoveBack({ opened, node }: { opened: Instance; node: string }) {
+  const parts = partsOf(definitionOf(opened.standing)?.xml ?? '', opened.standing.definition_key);
+  return <Move act="move" opened={opened} parts={parts} to={targetsOf(parts).includes(node) ? node : ''} />;
+}
+
 function Changes({ changes, before }: { changes: Variables; before: Variables }) {
   if (!Object.keys(changes).length) return null;
   return (
@@ -168,13 +176,15 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
   const why = standing.suspension ? t('Resume the instance first.', '请先恢复实例。') : undefined;
   const isUnearned = incident.code === NOT_EARNED;
   const hasNobody = incident.code === 'NO_PARTICIPANT';
-  const retry = isUnearned ? t('Ask again', '重新审批') : t('Try again', '重试');
+  const toMove = isUnearned ? standing.owed.find(it => it.needs_move) : undefined;
+  const asks = isUnearned && !toMove;
+  const retry = asks ? t('Ask again', '重新审批') : toMove ? t('Check again', '重新核对') : t('Try again', '重试');
   const Otherwise = isUnearned ? Waive : ChangeAndTry;
   const again = async () => {
     if (isBusy || why) return;
     setBusy(true);
     await mend(standing.instance_key, incident).then(
-      it => tell(it, isUnearned ? t('It is asked again.', '已重新发起审批。') : undefined),
+      it => tell(it, asks ? t('It is asked again.', '已重新发起审批。') : undefined),
       toastProblem,
     );
     setBusy(false);
@@ -235,8 +245,18 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
               {t('Give it to …', '指定审批人…')}
             </button>
           )}
+          {toMove && (
+            <button
+              class={`btn ${isFirst ? 'go' : ''}`}
+              disabled={Boolean(why)}
+              title={why}
+              onClick={() => openDialog(<MoveBack opened={seen} node={toMove.node} />)}
+            >
+              {t('Move it back …', '移回审批…')}
+            </button>
+          )}
           <button
-            class={`btn ${isFirst && !hasNobody ? 'go' : ''}`}
+            class={`btn ${isFirst && !hasNobody && !toMove ? 'go' : ''}`}
             disabled={isBusy || Boolean(why)}
             title={why}
             onClick={again}

@@ -10,14 +10,16 @@ export const NOT_EARNED = 'NOT_EARNED';
 export const labelsOf = (names: string[], definition?: Definition) =>
   joined(names.map(name => definition?.form.find(it => it.name === name)?.label ?? name));
 
-function debtWords({ kind, people, names }: Schema['Debt'], definition?: Definition) {
+function debtWords({ kind, people, names, needs_move }: Schema['Debt'], definition?: Definition) {
   const [who, fields] = [joined(people.map(nameOf)), labelsOf(names, definition) || t('the data', '数据')];
   const words: Record<string, string> = {
     refusal: who ? t(`the rejection by ${who} still stands`, `${who}的拒绝仍然有效`) : t('it was rejected', '已被拒绝'),
     word: t('its decision was no approval', '作出的决定不是同意'),
     branch: t('this branch was not completed', '这条分支还没有完成'),
     step: who ? t(`a step for ${who} was inserted`, `插入的环节需要${who}审批`) : t('an inserted step', '插入的环节'),
-    value: t(`${fields} changed after the approval`, `审批之后${fields}有改动`),
+    value: needs_move
+      ? t(`${fields} changed after this step was passed`, `经过此环节之后${fields}有改动`)
+      : t(`${fields} changed after the approval`, `审批之后${fields}有改动`),
     check: t(`a check of ${fields} fails`, `${fields}没有通过校验`),
     signature: who ? t(`${who} must sign`, `需要${who}签名`) : t('a signature is missing', '缺少签名'),
   };
