@@ -15,6 +15,7 @@ use bpmn::ElementIndex;
 use expr::Value;
 
 use self::call_words::{Said, has_call, last_words};
+use self::inputs::Inputs;
 use super::recount::{self, Retry};
 use super::versions::can_be_judged;
 use super::{Entry, Point, calls, waivers, way, weight, words};
@@ -190,18 +191,21 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         disputed,
         outcomes::passed_over,
         outcomes::outlived,
-        answers::misread,
+        owed_by_lines,
         answers::skipped,
-        answers::kept_back,
-        answers::forgotten,
-        grounds::lacking,
         grounds::spared,
         answers::wants_more,
     ];
     all.into_iter().find_map(|it| it(ctx, spot))
 }
 
-/// The same on the way to a branch, if nobody has decided yet. Lines may still have left out a guard.
+fn owed_by_lines(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let inputs = Inputs::of_lines(ctx, spot, spot.visit(ctx.state()).decision.as_ref()?);
+    let all = [answers::misread, answers::kept_back, answers::forgotten, grounds::lacking];
+    all.into_iter().find_map(|it| it(ctx, spot, &inputs))
+}
+
+/// Those on the way to a branch, if nobody has decided yet. Lines may still have left out a guard.
 pub(super) fn owed_without_decisions(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     if ctx.model.guarded().is_empty() && !ctx.model.has_calls() {
         return Vec::new();

@@ -142,6 +142,11 @@ impl Trail {
             }
         }
         is_out_of_sight |= held.is_empty() && choice.inputs.keys().any(|it| is_unknown(it));
+        // An approval of an earlier round is no other result.
+        if inputs.spans_rounds(ctx) {
+            is_out_of_sight = true;
+            others.clear();
+        }
         (is_out_of_sight && !takes_default_on(ctx, visit.element, choice, node))
             || telling::tells(ctx, (spot, &choice.flows), &inputs, &held, &others)
     }

@@ -2,7 +2,7 @@
 //!
 //! They belong to the node until the lines lead to it again from an earlier task, or through a new fork or
 //! sub-process. So it does not matter what opens the task again, nor who else is in it then. What the engine
-//! does again by itself is no new round.
+//! does again by itself is no new round, nor is a retract for those who had yet to decide.
 
 use std::sync::Arc;
 
@@ -50,7 +50,8 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
                 && rests::of_vote(ctx, branch, node, vote).is_empty()
         };
         let is_done = (it.is_waived && keeps_people) || it.approved_at.is_some_and(is_settled);
-        !is_done && (moved.is_some() || is_done_again(ctx, node) || is_same_round())
+        !is_done
+            && (moved.is_some() || it.is_retracted || is_done_again(ctx, node) || is_same_round())
     };
     let own = state.added_at((branch, node)).filter(stays).map(|it| it.1.clone());
     own.chain(super::earlier_call::added_at(ctx, node)).collect()

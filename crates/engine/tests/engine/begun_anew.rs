@@ -274,3 +274,19 @@ fn a_line_back_to_a_call_keeps_a_step_that_has_rejected_or_guards() {
         assert_eq!(family.members[2].instance.inserted().len(), usize::from(comes_again), "{said}");
     }
 }
+
+#[test]
+fn a_retract_sheds_no_approver_who_was_added_behind_it() {
+    let process = "start s -> d\nuser d who.initiator=true -> a\nuser a who=tom -> pay
+        job pay pays=true -> e\nend e";
+    for at in ["before", "after"] {
+        let mut family = Family::start(process, process);
+        family.caller(&format!("complete d user=ines; add a user=tom who=aud at={at}"));
+        family.caller("retract d user=ines; complete d user=ines");
+        let order = if at == "before" { ["aud", "tom"] } else { ["tom", "aud"] };
+        for (user, then) in order.into_iter().zip(["a", "pay"]) {
+            family.caller(&format!("complete a user={user}"));
+            assert_eq!(family.state(), then);
+        }
+    }
+}

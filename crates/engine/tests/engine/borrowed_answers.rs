@@ -361,29 +361,3 @@ fn the_initiator_spares_no_task_with_its_own_verdict() {
     honest.caller("complete fin user=fin");
     assert_eq!(honest.state(), "pay");
 }
-
-#[test]
-fn the_initiator_sends_no_verdict_over_a_refusal_unless_people_decide_again() {
-    let process = |next: &str| {
-        format!(
-            "start s -> law\n{}\nflow law -> x\nxor x -> pay [= lawOk], fix default
-            user fix assignee=ines -> y\nxor y -> {next} [= lawOk], no default
-            job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
-            bound("law")
-        )
-    };
-    let acts = "complete law user=law decision=reject; complete fix user=ines $lawOk=true";
-    let mut family = started(&process("pay"), ASKS);
-    family.caller(acts);
-    assert_stops(&mut family, "has replaced the refusal of law", "rejected no");
-
-    let appeal = process("mail") + "\njob mail -> cfo\nuser cfo who=cfo -> pay";
-    for (process, then) in [
-        (process("law"), "complete law user=law"),
-        (appeal, "complete-job mail; complete cfo user=cfo"),
-    ] {
-        let mut family = started(&process, ASKS);
-        family.caller(&format!("{acts}; {then}"));
-        assert_eq!(family.state(), "pay");
-    }
-}

@@ -72,6 +72,7 @@ mod models;
 mod notices;
 mod borrowed_answers;
 mod scripts_as_lines;
+mod appeals;
 mod cards;
 mod probes;
 mod receivers;

@@ -56,13 +56,12 @@ impl Meaning {
 }
 
 /// The debt of such lines, once the flow has come to work or an end that lies behind the guard.
-pub(super) fn misread(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+pub(super) fn misread(ctx: &Ctx<'_>, spot: Spot, then: &Inputs<'_>) -> Option<Entry> {
     let visit = spot.visit(ctx.state());
     let choice = visit.decision.as_ref()?;
-    let then = Inputs::of_lines(ctx, spot, choice);
-    meanings(ctx, &then).into_iter().find_map(|meaning| {
+    meanings(ctx, then).into_iter().find_map(|meaning| {
         let now = then.by_now(ctx);
-        let (inputs, guard) = [&then, &now]
+        let (inputs, guard) = [then, &now]
             .into_iter()
             .find_map(|it| Some((it, left_out(ctx, (spot, choice), it, &meaning)?)))?;
         let retry = other_lines(ctx, spot, &inputs.with(ctx, &meaning.answer, &meaning.value));
@@ -287,9 +286,8 @@ fn is_goal(ctx: &Ctx<'_>, visit: &Visit) -> bool {
 
 /// The debt of lines before a payment that have found a verdict unset, if the last answer was a refusal, and they
 /// would have turned that away.
-pub(super) fn forgotten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+pub(super) fn forgotten(ctx: &Ctx<'_>, spot: Spot, inputs: &Inputs<'_>) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let inputs = Inputs::of_lines(ctx, spot, visit.decision.as_ref()?);
     let mut unset =
         inputs.answers().into_iter().filter(|it| it.value == Value::Null && it.node.is_none());
     let (name, inputs) = unset.find_map(|answer| {
@@ -311,11 +309,10 @@ pub(super) fn forgotten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
 }
 
 /// The debt of lines that ask for a word which a call before them has ended with, and has not handed back.
-pub(super) fn kept_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+pub(super) fn kept_back(ctx: &Ctx<'_>, spot: Spot, inputs: &Inputs<'_>) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let inputs =
-        Inputs::of_lines(ctx, spot, visit.decision.as_ref().filter(|_| ctx.model.has_calls())?);
-    let answer = inputs.answers().into_iter().find(|it| &*it.name == DECISION)?;
+    let answers = ctx.model.has_calls().then(|| inputs.answers())?;
+    let answer = answers.into_iter().find(|it| &*it.name == DECISION)?;
     let path = &state.branch(answer.spot.branch).path[..=answer.spot.index];
     let call = path.iter().rfind(|it| !it.called.is_empty() || state.decision_at(it).is_some())?;
     let said = |there: &Ctx<'_>| super::variables(there).get(DECISION).map(Value::to_text);

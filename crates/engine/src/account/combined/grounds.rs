@@ -1,6 +1,6 @@
 //! An approval that lines have read needs grounds: its task has given it, and it still speaks for this round.
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, FlowIndex};
 use expr::Value;
 
 use super::inputs::{Answer, Inputs, before};
@@ -8,15 +8,15 @@ use super::said::{self, Said};
 use super::{other_lines, unread, verdicts};
 use crate::account::recount::Retry;
 use crate::account::{
-    Entry, Point, can_approve, can_reach, choices, interrupted, recount, tokens, way,
+    Entry, Point, can_approve, can_reach, choices, interrupted, recount, tokens, trail, way,
 };
 use crate::approval::verdict;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::flow::route;
-use crate::instance::{Change, Visit};
-use crate::{APPROVE, REJECT, is_refusal};
+use crate::instance::{Change, Transition, Visit};
+use crate::{APPROVE, REJECT, is_refusal, people};
 
 const FOREIGN: &str = "is from no decision of its task that stands";
 const SKIP: &str = "is a skip";
@@ -43,9 +43,8 @@ struct Round<'c> {
 }
 
 /// The debt of lines that an approval without grounds has turned.
-pub(super) fn lacking(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+pub(super) fn lacking(ctx: &Ctx<'_>, spot: Spot, inputs: &Inputs<'_>) -> Option<Entry> {
     let visit = spot.visit(ctx.state());
-    let inputs = Inputs::of_lines(ctx, spot, visit.decision.as_ref()?);
     let answers = inputs.answers();
     let approvals =
         Vec::from_iter(answers.iter().filter_map(|it| Some((it, refusal_for(ctx, it)?))));
@@ -58,7 +57,7 @@ pub(super) fn lacking(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         let (own, name) =
             (&ctx.element(visit.element).id, answer.node.as_ref().unwrap_or(&answer.name));
         if matches!(doubt, Doubt::Outvotes(SKIP))
-            && round.needs_anyway(ctx, &inputs, (answer, refusal))
+            && round.needs_anyway(ctx, inputs, (answer, refusal))
         {
             return None;
         }
@@ -137,10 +136,20 @@ fn is_by_bystander(ctx: &Ctx<'_>, visits: &[&Visit], change: &Change, name: &str
 
 /// True for the vote of a task that gives a variable, even if it is undone.
 fn is_of_task(ctx: &Ctx<'_>, vote: Option<u64>, name: &str) -> bool {
-    ctx.state()
-        .decisions()
-        .iter()
-        .any(|it| Some(it.revision) == vote && said::gives(ctx, it.element, name))
+    ctx.state().decisions().iter().any(|it| {
+        Some(it.revision) == vote
+            && said::gives(ctx, it.element, name)
+            && !is_request(ctx, it, name)
+    })
+}
+
+/// True for what the initiator says in her own task, in a variable that approvers answer in too. It only says that she
+/// goes on.
+fn is_request(ctx: &Ctx<'_>, vote: &Transition, name: &str) -> bool {
+    let is_hers = |node| people::is_submission(ctx, node);
+    ctx.state().initiator() == Some(&*vote.operator)
+        && is_hers(vote.element)
+        && ctx.model.computing(name).any(|it| !is_hers(it.at.element()))
 }
 
 /// The one among some visits that has approved with a vote.
@@ -165,7 +174,9 @@ fn said_for(ctx: &Ctx<'_>, visit: &Visit, answer: &Answer) -> Option<Said> {
         Some(node) => {
             (*ctx.element(visit.element).id == **node).then(|| said::by_task(ctx, visit))?
         }
-        None => said::in_variable(ctx, visit, &answer.name),
+        None => said::in_variable(ctx, visit, &answer.name).filter(|it| {
+            *it != Said::Yes || !visit.decided.iter().any(|it| is_request(ctx, it, &answer.name))
+        }),
     }
 }
 
@@ -243,7 +254,7 @@ impl<'c> Round<'c> {
                 (change.writer.is_some()
                     && is_by_bystander(ctx, &self.earlier, change, &answer.name)
                     && !self.earlier.iter().any(is_reset)
-                    && !self.asks_anew(ctx, source.element, &answer.name))
+                    && !self.asks_anew(ctx, source.element, (&answer.name, at)))
                 .then_some(Doubt::Overwrites(source.element))
             }
             Some(_) => None,
@@ -251,27 +262,33 @@ impl<'c> Round<'c> {
         }
     }
 
-    /// True if the lines lead back to a node that has refused, or on to somebody who decides in its place. Then their
-    /// variable has only said that the request goes on.
-    fn asks_anew(&self, ctx: &Ctx<'_>, refused: ElementIndex, name: &str) -> bool {
+    /// True if a variable that was written at a revision has only said that the request goes on: the lines lead back to
+    /// the node that has refused, other values have left that out, or somebody decides in its place.
+    fn asks_anew(&self, ctx: &Ctx<'_>, refused: ElementIndex, (name, at): (&str, u64)) -> bool {
         let (definition, lines) = (ctx.model.definition(), self.spot.visit(ctx.state()));
+        let reach = |from: Vec<Point>| can_reach(definition, from, Some(lines.element));
+        let leads_back = |flows: &[FlowIndex]| {
+            let targets = flows.iter().map(|it| Point::In(definition.flow(*it).target));
+            reach(targets.collect()).contains(&Point::In(refused))
+        };
+        let has_left_it_out = |it: &Visit| {
+            it.decision.as_ref().is_some_and(|choice| {
+                !choice.inputs.keys().any(|it| trail::is_result(ctx, it))
+                    && leads_back(&ctx.element(it.element).outgoing)
+                    && !leads_back(&choice.flows)
+            })
+        };
         let stands_in = |node| {
             said::gives(ctx, node, name) || can_approve(definition, Point::Out(refused), Some(node))
         };
-        let taken = lines.decision.iter().flat_map(|it| &it.flows);
-        let taken = taken.map(|it| Point::In(definition.flow(*it).target));
-        let later = way::since(definition, ctx.state(), lines);
-        let ahead = can_reach(
-            definition,
-            tokens(ctx.state()).into_iter().map(|it| it.1),
-            Some(lines.element),
-        );
-        can_reach(definition, taken, Some(lines.element)).contains(&Point::In(refused))
-            || later.iter().any(|it| interrupted::has_approved(ctx, it) && stands_in(it.element))
-            || ahead
-                .into_iter()
-                .map(Point::element)
-                .any(|it| way::is_decision(ctx.element(it)) && stands_in(it))
+        let has_stood_in = |it: &Visit| interrupted::has_approved(ctx, it) && stands_in(it.element);
+        let mut between = self.earlier.iter().filter(|it| it.gave > at);
+        let ahead = reach(tokens(ctx.state()).into_iter().map(|it| it.1).collect());
+        let mut ahead = ahead.into_iter().map(Point::element);
+        lines.decision.iter().any(|it| leads_back(&it.flows))
+            || between.any(|it| has_stood_in(it) || has_left_it_out(it))
+            || way::since(definition, ctx.state(), lines).into_iter().any(has_stood_in)
+            || ahead.any(|it| way::is_decision(ctx.element(it)) && stands_in(it))
     }
 
     /// True if the lines have chosen between an approval and a refusal, and the node of that had not answered by then.

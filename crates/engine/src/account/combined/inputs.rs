@@ -16,6 +16,7 @@ use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::instance::{DECISION, Decision, Visit};
 use crate::key::LocalId;
+use crate::model::readers::at_place;
 use crate::{APPROVE, REJECT, model};
 
 /// A value that was read.
@@ -30,19 +31,23 @@ pub(in crate::account) struct Answer {
 }
 
 impl Answer {
-    /// Gives it another value among some variables. False if they don't have it.
-    fn replace(&self, among: &mut Variables, other: &Value) -> bool {
-        let new = match (among.get(&self.name).unwrap_or(&Value::Null), &self.node) {
-            (Value::Context(all), Some(node)) if all.get(node) == Some(&self.value) => {
+    fn is_among(&self, seen: &Variables) -> bool {
+        match (seen.get(&self.name).unwrap_or(&Value::Null), &self.node) {
+            (Value::Context(all), Some(node)) => all.get(node) == Some(&self.value),
+            (own, node) => node.is_none() && *own == self.value,
+        }
+    }
+
+    fn replace(&self, among: &mut Variables, other: &Value) {
+        let new = match (among.get(&self.name), &self.node) {
+            (Some(Value::Context(all)), Some(node)) => {
                 let mut all = all.as_ref().clone();
                 all.insert(node.clone(), other.clone());
                 Value::Context(all.into())
             }
-            (own, None) if *own == self.value => other.clone(),
-            _ => return false,
+            _ => other.clone(),
         };
         among.insert(self.name.clone(), new);
-        true
     }
 }
 
@@ -61,6 +66,8 @@ pub(in crate::account) struct Inputs<'a> {
     own: Reading,
     /// The scripts that have made them of decisions, the last one first.
     scripts: Vec<Reading>,
+    /// When the tasks and calls before them began.
+    deciders: Vec<u64>,
 }
 
 impl<'a> Inputs<'a> {
@@ -124,6 +131,9 @@ impl<'a> Inputs<'a> {
         let mut earlier = if wanted.is_empty() { Vec::new() } else { spots_before(ctx, own.spot) };
         earlier.retain(|it| *it != own.spot && it.visit(ctx.state()).left > 0);
         earlier.sort_by_key(|it| it.visit(ctx.state()).gave);
+        let visits = earlier.iter().map(|it| it.visit(ctx.state()));
+        let deciders = visits.filter(|it| it.done.is_some() || !it.called.is_empty());
+        let deciders = deciders.map(|it| it.gave).collect();
         for spot in earlier.into_iter().rev() {
             let made = model::results(ctx.element(spot.visit(ctx.state()).element));
             let made = Variables::from_iter(made.filter_map(|it| wanted.remove_entry(it)));
@@ -132,7 +142,7 @@ impl<'a> Inputs<'a> {
                 scripts.push(script);
             }
         }
-        Self { conditions, own, scripts }
+        Self { conditions, own, scripts, deciders }
     }
 
     pub(in crate::account) fn answers(&self) -> Vec<Answer> {
@@ -201,6 +211,23 @@ impl<'a> Inputs<'a> {
         earlier.flat_map(model::results).any(|it| *it == *answer.name)
     }
 
+    /// True if a script has run more than once, as one that counts over several rounds does.
+    pub(in crate::account) fn spans_rounds(&self, ctx: &Ctx<'_>) -> bool {
+        let mut seen = BTreeSet::new();
+        !self.scripts.iter().all(|it| seen.insert(it.spot.visit(ctx.state()).element))
+    }
+
+    /// Where several nodes answer under one name, the same value behind a further decision is another answer.
+    fn has_read(&self, ctx: &Ctx<'_>, reading: &Reading, answer: &Answer) -> bool {
+        let round =
+            |spot: Spot| self.deciders.partition_point(|it| *it < spot.visit(ctx.state()).gave);
+        let is_shared =
+            || &*answer.name == DECISION || ctx.model.computing(&answer.name).nth(1).is_some();
+        reading.names.contains(&answer.name)
+            && answer.is_among(&reading.seen)
+            && (round(reading.spot) == round(answer.spot) || !is_shared())
+    }
+
     /// What the choice would have read with another value for an answer.
     pub(super) fn with(&self, ctx: &Ctx<'_>, answer: &Answer, other: &Value) -> Variables {
         self.with_all(ctx, &[(answer, other.clone())])
@@ -215,8 +242,9 @@ impl<'a> Inputs<'a> {
         let changed = |it: &Reading, results: &Variables| {
             let mut seen = it.seen.clone();
             let mut differs = false;
-            for (answer, other) in others.iter().filter(|other| it.names.contains(&other.0.name)) {
-                differs |= answer.replace(&mut seen, other);
+            for (answer, other) in others.iter().filter(|other| self.has_read(ctx, it, other.0)) {
+                answer.replace(&mut seen, other);
+                differs = true;
             }
             seen.extend(results.clone());
             (seen, differs || results.keys().any(|name| it.names.contains(name)))
@@ -244,8 +272,9 @@ impl Reading {
             let gives = anew.gives.ok()?;
             let is_same = results.iter().all(|it| gives.get(it.0) == Some(it.1));
             // An `or` has not read what follows its first true value.
-            let named =
-                ctx.model.readers_at(Point::Out(element)).iter().flat_map(|it| &it.computed);
+            let ends = at_place(ctx.model.end_readers(), Point::Out(element));
+            let readers = ctx.model.readers_at(Point::Out(element)).iter().chain(ends);
+            let named = readers.flat_map(|it| &it.computed);
             let names = anew.read.into_iter().chain(named.cloned()).collect();
             is_same.then(|| Self { spot, names, seen }.filled(ctx))
         })

@@ -17,11 +17,12 @@ use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::{computed, evaluate};
+use crate::data::computed;
+use crate::data::evaluate::{self, DECISIONS};
 use crate::element::event_sub_process;
 use crate::element::handler::{self, Phase};
 use crate::event::DebtKind;
-use crate::instance::{Holder, Instance, Transition, Visit, is_digest};
+use crate::instance::{DECISION, Holder, Instance, Transition, Visit, is_digest};
 use crate::key::LocalId;
 use crate::{APPROVE, REJECT, is_refusal, model};
 
@@ -97,7 +98,12 @@ pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> 
     };
     let is_overwritten = || {
         let mut way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
-        let has_read = |it: &Visit| it.decision.iter().any(|it| it.inputs.contains_key(name));
+        let has_read = |it: &Visit| {
+            let mut inputs = it.decision.iter().flat_map(|it| it.inputs.keys());
+            inputs.any(|it| {
+                [DECISION, DECISIONS].contains(&&**it) || ctx.model.made_of(name).contains(&**it)
+            })
+        };
         state.was_set_by_person(name) && !way.any(|it| it.gave >= say.at && has_read(it))
     };
     let counts = match say.rank {

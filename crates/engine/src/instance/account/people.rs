@@ -27,6 +27,8 @@ pub(super) struct People {
     lost_says: BTreeMap<ElementIndex, (u32, u64)>,
     /// The last move of an administrator, if it led to a node that was not on the way.
     detour: Option<Detour>,
+    /// The open tasks that the last retract has undone.
+    retracted: Vec<LocalId>,
 }
 
 /// A move to a node that the flow had not passed.
@@ -53,6 +55,8 @@ pub(crate) struct AddedApprover {
     pub(crate) is_waived: bool,
     /// True if they have approved in a temporary step before the node. That holds for the values of its time.
     pub(crate) is_of_step_before: bool,
+    /// True if a retract has ended their task before they approved. Whoever retracts has no say about them.
+    pub(crate) is_retracted: bool,
     /// The revision of their approval, if they have given one.
     pub(crate) approved_at: Option<u64>,
     /// When they were removed, or their task ended.
@@ -119,7 +123,13 @@ impl Instance {
                     .any(|undone| (undone.element, undone.visit) == (it.element, it.number))
         });
         let lost = Vec::from_iter(lost.map(|it| (it.element, (it.number, self.revision))));
-        self.account.seldom().people.lost_says.extend(lost);
+        let undone = self.activities().having(Measure::Tasks).filter(|(_, open)| {
+            went.kind == BackKind::Retract && went.path.iter().any(|it| it.element == open.element)
+        });
+        let retracted = undone.map(|it| *it.0).collect();
+        let people = &mut self.account.seldom().people;
+        people.lost_says.extend(lost);
+        people.retracted = retracted;
     }
 
     /// An activity is about to be cancelled. Somebody may want to return, and wait for the others.
@@ -246,9 +256,15 @@ impl Instance {
         let items = task.units.iter().flat_map(|unit| &unit.items);
         let is_before = matches!(task.origin, TaskOrigin::Inserted { step }
             if self.inserted().get(&step).is_some_and(|it| it.before));
+        let is_retracted = self.people().is_some_and(|it| it.retracted.contains(&id));
         let added = items.filter_map(|item| self.added_approver(*item));
         let added = Vec::from_iter(added.map(|(site, it)| {
-            (site, AddedApprover { is_of_step_before: is_before && it.approved_at.is_some(), ..it })
+            let has_approved = it.approved_at.is_some();
+            let is_retracted = is_retracted && !has_approved;
+            (
+                site,
+                AddedApprover { is_of_step_before: is_before && has_approved, is_retracted, ..it },
+            )
         }));
         if !added.is_empty() {
             self.account.seldom().people.added.extend(added);
@@ -308,6 +324,7 @@ impl Instance {
             is_before: named.is_some_and(|at| unit.items[..at].contains(&item)),
             is_waived: false,
             is_of_step_before: false,
+            is_retracted: false,
             until: self.revision,
         };
         Some((site, approver))

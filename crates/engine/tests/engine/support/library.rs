@@ -86,7 +86,15 @@ impl Library for Shelf {
         let child = self.child.clone().filter(|_| &*definition.key == "child");
         let inner = self.inner.clone().filter(|_| &*definition.key == "inner");
         let earlier = self.earlier.iter().find(|it| it.0 == *definition).map(|it| it.1.clone());
-        member.map(|(model, _)| model.clone()).or(earlier).or(child).or(inner).or(self.next.clone())
+        let is_next = self.earlier.last().is_some_and(|it| it.0.key == definition.key);
+        let next = self.next.clone().filter(|_| is_next);
+        member
+            .map(|(model, _)| model.clone())
+            .or(earlier)
+            .or(next)
+            .or(child)
+            .or(inner)
+            .or(self.next.clone())
     }
 
     fn instance(&self, key: engine::Key) -> Option<engine::Instance> {

@@ -1,0 +1,65 @@
+//! Files in which the initiator sends the variable of the approvers, to say that her request goes on.
+
+use crate::one_account::Family;
+use crate::unread_answers::{ASKS, assert_stops, bound, started};
+
+const PLAIN: &str = "user fix assignee=$INITIATOR";
+const BOUND: &str = "<userTask id=\"fix\" quorate:assignee=\"$INITIATOR\"><extensionElements>\
+    <quorate:verdict variable=\"lawOk\"/></extensionElements></userTask>\nflow fix";
+const READS: &str = "xor x -> pay [= lawOk], fix default";
+
+/// Law has refused, and she has sent its variable as true.
+fn appealed(first: &str, her_task: &str, rest: &str) -> Family {
+    let process = format!(
+        "start s -> law\n{}\nflow law -> x\n{first}\n{her_task} -> y\n{rest}
+        job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
+        bound("law")
+    );
+    let mut family = started(&process, ASKS);
+    family.caller("complete law user=law decision=reject; complete fix user=ines $lawOk=true");
+    family
+}
+
+#[test]
+fn her_yes_replaces_no_refusal() {
+    for task in [PLAIN, BOUND] {
+        let mut family = appealed(READS, task, "xor y -> pay [= lawOk], no default");
+        assert_stops(&mut family, "has replaced the refusal of law", "rejected no");
+
+        let rest = format!(
+            "xor y -> b\n{}\nflow b -> z\nxor z -> pay [= lawOk or bOk], no default",
+            bound("b")
+        );
+        let mut family = appealed(READS, task, &rest);
+        family.caller("complete b user=b decision=reject");
+        assert_stops(&mut family, "has replaced the refusal of law", "rejected no");
+    }
+}
+
+#[test]
+fn people_who_decide_again_can_grant_it() {
+    let board = "user cfo who=cfo -> z\nxor z -> pay [= lawOk], no default";
+    for task in [PLAIN, BOUND] {
+        for (rest, then) in [
+            ("xor y -> law [= lawOk], no default".to_owned(), "complete law user=law"),
+            (
+                format!("xor y -> mail [= lawOk], no default\njob mail -> cfo\n{board}"),
+                "complete-job mail; complete cfo user=cfo $lawOk=true",
+            ),
+        ] {
+            let mut family = appealed(READS, task, &rest);
+            family.caller(then);
+            assert_eq!(family.state(), "pay", "{task}\n{rest}");
+        }
+    }
+}
+
+#[test]
+fn her_yes_is_heard_however_the_lines_have_read_the_refusal() {
+    for first in [
+        "xor x -> fix [= decision = \"reject\"], pay default",
+        "eval x do==lawOk result=ok -> w\nxor w -> pay [= ok], fix default",
+    ] {
+        assert_eq!(appealed(first, PLAIN, "xor y -> law [= lawOk], no default").state(), "law");
+    }
+}
