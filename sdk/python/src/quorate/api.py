@@ -638,6 +638,8 @@ class Debt:
     """
     names: list[str] = field(default_factory=list)
     """The variables that have changed, without those that are hidden from the caller; or the word."""
+    needs_move: bool = False
+    """True if resolving `NOT_EARNED` asks nobody for it. Move the instance, remove the cause, or waive it."""
     node: str
     """Id of the node where it is lacking."""
     people: list[str] = field(default_factory=list)

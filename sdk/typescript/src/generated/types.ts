@@ -561,6 +561,8 @@ export interface Debt {
   kind: string;
   /** The variables that have changed, without those that are hidden from the caller; or the word. */
   names: string[];
+  /** True if resolving `NOT_EARNED` asks nobody for it. Move the instance, remove the cause, or waive it. */
+  needsMove: boolean;
   /** Id of the node where it is lacking. */
   node: string;
   /** Who owes it, or who refused. Groups are among them. */

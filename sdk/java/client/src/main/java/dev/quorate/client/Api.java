@@ -874,10 +874,12 @@ public final class Api {
      *     <code>step</code>, <code>signature</code> or <code>check</code> that is missing.
      * @param names The variables that have changed, without those that are hidden from the caller; or the
      *     word.
+     * @param needsMove True if resolving <code>NOT_EARNED</code> asks nobody for it. Move the instance,
+     *     remove the cause, or waive it.
      * @param node Id of the node where it is lacking.
      * @param people Who owes it, or who refused. Groups are among them.
      */
-    public record Debt(String kind, List<String> names, String node, List<String> people) {}
+    public record Debt(String kind, List<String> names, boolean needsMove, String node, List<String> people) {}
 
     /**
      * A version of a decision.
