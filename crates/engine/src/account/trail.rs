@@ -2,7 +2,7 @@
 //!
 //! Each is computed once more with an approval in its place. Lines that would choose the same with those
 //! values have not read the refusal. A script that joins several results counts as part of the lines. Where the
-//! engine can't compute a variable again, as for a bean, a line that reads it has, unless it is a default line that
+//! engine can't compute a variable again, as for a bean or a running count, a line that reads it has, unless it is a default line that
 //! can lead to an approval.
 
 use std::collections::BTreeMap;
@@ -34,6 +34,8 @@ struct Computed {
     /// Its value after the refusal, then after each other result. Empty if they are not known.
     values: Vec<Value>,
     has_changed: bool,
+    /// True if it builds on its own value, as a running count does. That may hold answers which no longer count.
+    is_running: bool,
 }
 
 impl Trail {
@@ -107,9 +109,19 @@ impl Trail {
         });
         let since = if visit.left > 0 { visit.left } else { u64::MAX };
         let first = self.0.get(name).map_or(visit.gave, |it| it.first);
+        let is_running = values.is_none() && {
+            let made = ctx.model.made_of(name);
+            ctx.model.read_by(source).any(|it| made.contains(&**it))
+        };
         self.0.insert(
             name.clone(),
-            Computed { first, since, values: values.unwrap_or_default(), has_changed: false },
+            Computed {
+                first,
+                since,
+                values: values.unwrap_or_default(),
+                has_changed: false,
+                is_running,
+            },
         );
     }
 
@@ -125,7 +137,8 @@ impl Trail {
         let visit = spot.visit(ctx.state());
         let Some(choice) = &visit.decision else { return false };
         let is_unknown = |name: &str| self.0.get(name).is_some_and(Computed::is_unknown);
-        let inputs = Inputs::of_lines_through(ctx, spot, choice, &is_unknown);
+        let is_formula = |name: &str| is_unknown(name) && !self.0[name].is_running;
+        let inputs = Inputs::of_lines_through(ctx, spot, choice, &is_formula);
         let (answers, mut held, mut others) = (inputs.answers(), Vec::new(), Vec::new());
         let mut is_out_of_sight = false;
         for answer in answers.iter().filter(|it| !inputs.is_computed(ctx, it)) {
@@ -142,11 +155,6 @@ impl Trail {
             }
         }
         is_out_of_sight |= held.is_empty() && choice.inputs.keys().any(|it| is_unknown(it));
-        // An approval of an earlier round is no other result.
-        if inputs.spans_rounds(ctx) {
-            is_out_of_sight = true;
-            others.clear();
-        }
         (is_out_of_sight && !takes_default_on(ctx, visit.element, choice, node))
             || telling::tells(ctx, (spot, &choice.flows), &inputs, &held, &others)
     }

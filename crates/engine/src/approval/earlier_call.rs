@@ -17,6 +17,8 @@ struct Earlier {
     passed: Option<Key>,
     /// True if the caller has gone back by itself. That is no new round.
     is_same_round: bool,
+    /// True if a retract in the caller has ended the last of them.
+    is_retracted: bool,
 }
 
 impl Earlier {
@@ -30,15 +32,15 @@ impl Earlier {
 
     /// The caller may itself have begun anew. Then its earlier instances have made the call.
     fn of_callers(caller: &Ctx<'_>, call: &Activity) -> Option<Self> {
-        let Self { instances, passed, is_same_round } = Self::of(caller)?;
+        let earlier = Self::of(caller)?;
         let runs = runs_around(caller, call.branch);
         let child = |there: &Ctx<'_>| {
             let node = same_node(caller, call.element, there)?;
             calls_in(there, node, &runs, there.state().visits(node)).find_map(|it| it.1)
         };
         let child = |it: Key| called::inside(caller, it, child)?;
-        let instances = instances.into_iter().filter_map(child).collect();
-        Some(Self { instances, passed: passed.and_then(child), is_same_round })
+        let instances = earlier.instances.into_iter().filter_map(child).collect();
+        Some(Self { instances, passed: earlier.passed.and_then(child), ..earlier })
     }
 
     /// None if this run of the caller makes the call for the first time.
@@ -49,7 +51,8 @@ impl Earlier {
             return None;
         }
         let mut visits = calls_in(caller, call.element, &runs, call.visit - 1).peekable();
-        visits.peek()?;
+        let last = state.effects().get((call.element, visits.peek()?.0)).map(|it| &it.work);
+        let is_retracted = matches!(last, Some(Doer::Call(id, _)) if state.was_retracted(*id));
         let standing = state.visits_that_stand();
         let is_undone = |(number, _): &(u32, _)| {
             standing.iter().all(|(_, it)| (it.element, it.number) != (call.element, *number))
@@ -57,7 +60,12 @@ impl Earlier {
         let undone = std::iter::from_fn(|| visits.next_if(is_undone));
         let instances = undone.filter_map(|it| it.1).collect();
         let is_same_round = super::added_before::is_done_again(caller, call.element);
-        Some(Self { instances, passed: visits.next().and_then(|it| it.1), is_same_round })
+        Some(Self {
+            instances,
+            passed: visits.next().and_then(|it| it.1),
+            is_same_round,
+            is_retracted,
+        })
     }
 
     /// Reads those of the same round, each at its node with the id of one here.
@@ -165,11 +173,16 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
     if ctx.state().account().opening(node).is_some() {
         return Vec::new();
     }
-    let found = Earlier::at(ctx, node, |there, node| {
+    let earlier =
+        Earlier::of(ctx).filter(|it| it.is_same_round || it.is_retracted).unwrap_or_default();
+    let stays =
+        |it: &AddedApprover| !it.is_waived && (earlier.is_same_round || it.approved_at.is_none());
+    let read = |there: &Ctx<'_>| {
+        let node = same_node(ctx, node, there)?;
         there.state().account().opening(node)?;
-        Some(Vec::from_iter(there.state().ever_added_at(node).filter(|it| !it.is_waived)))
-    });
-    found.into_iter().next().unwrap_or_default()
+        Some(Vec::from_iter(there.state().ever_added_at(node).filter(stays)))
+    };
+    earlier.instances.iter().find_map(|it| called::inside(ctx, *it, read)?).unwrap_or_default()
 }
 
 /// True if something holds for one of the instances that have come to a node.

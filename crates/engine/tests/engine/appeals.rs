@@ -10,13 +10,19 @@ const READS: &str = "xor x -> pay [= lawOk], fix default";
 
 /// Law has refused, and she has sent its variable as true.
 fn appealed(first: &str, her_task: &str, rest: &str) -> Family {
+    let mut family = refused(first, her_task, rest);
+    family.caller("complete fix user=ines $lawOk=true");
+    family
+}
+
+fn refused(first: &str, her_task: &str, rest: &str) -> Family {
     let process = format!(
         "start s -> law\n{}\nflow law -> x\n{first}\n{her_task} -> y\n{rest}
         job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected",
         bound("law")
     );
     let mut family = started(&process, ASKS);
-    family.caller("complete law user=law decision=reject; complete fix user=ines $lawOk=true");
+    family.caller("complete law user=law decision=reject");
     family
 }
 
@@ -24,6 +30,10 @@ fn appealed(first: &str, her_task: &str, rest: &str) -> Family {
 fn her_yes_replaces_no_refusal() {
     for task in [PLAIN, BOUND] {
         let mut family = appealed(READS, task, "xor y -> pay [= lawOk], no default");
+        assert_stops(&mut family, "has replaced the refusal of law", "rejected no");
+
+        let mut family = refused(READS, task, "xor y -> pay [= lawOk], no default");
+        family.caller("transfer fix user=ines to=bob; complete fix user=bob $lawOk=true");
         assert_stops(&mut family, "has replaced the refusal of law", "rejected no");
 
         let rest = format!(
@@ -62,4 +72,12 @@ fn her_yes_is_heard_however_the_lines_have_read_the_refusal() {
     ] {
         assert_eq!(appealed(first, PLAIN, "xor y -> law [= lawOk], no default").state(), "law");
     }
+}
+
+#[test]
+fn lines_that_only_her_answer_comes_to_may_lead_on_to_the_next_approver() {
+    let first = "xor x -> cfo [= lawOk], fix default\nuser cfo who=cfo -> pay";
+    let mut family = appealed(first, PLAIN, "xor y -> cfo [= lawOk], no default");
+    family.caller("complete cfo user=cfo");
+    assert_eq!(family.state(), "pay");
 }

@@ -290,3 +290,17 @@ fn a_retract_sheds_no_approver_who_was_added_behind_it() {
         }
     }
 }
+
+#[test]
+fn a_retract_sheds_no_approver_who_was_added_in_a_call() {
+    let caller =
+        "start s -> a\nuser a who=ann -> c\nCALL\nflow c -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(caller, "start s -> b\nuser b who=tom -> e\nend e");
+    family.caller("complete a user=ann");
+    family.child("add b user=tom who=aud at=after");
+    family.caller("retract a user=ann; complete a user=ann");
+    for (user, then) in [("tom", "c"), ("aud", "pay")] {
+        family.child(&format!("complete b user={user}"));
+        assert_eq!(family.state(), then);
+    }
+}

@@ -66,20 +66,24 @@ fn counting(lines: &str) -> String {
 }
 
 #[test]
-fn a_running_count_outvotes_a_refusal_but_not_with_an_earlier_round() {
-    let rounds = [
-        "complete a user=a decision=approve; complete b user=b decision=reject",
-        "complete a user=a decision=reject; complete b user=b decision=approve",
-    ];
-    for round in rounds {
-        let lines = "xor x -> no [= n < 1], pay default\nend no outcome=no rejected";
+fn a_running_count_outvotes_a_refusal_only_on_a_line_that_asks_for_it() {
+    let round = |a, b| format!("complete a user=a decision={a}; complete b user=b decision={b}");
+    for round in [round("approve", "reject"), round("reject", "approve")] {
+        let lines = "xor x -> pay [= n >= 1], no default\nend no outcome=no rejected";
         let mut family = started(&counting(lines), ASKS);
-        family.caller(round);
+        family.caller(&round);
         assert_eq!(family.state(), "pay", "{round}");
     }
+    let mut family = started(&counting("xor x -> w [= n = 2], pay default\njob w -> pay"), ASKS);
+    family.caller(&round("reject", "reject"));
+    assert_eq!(family.state(), "rejected a");
+
     let lines = "xor x -> fix [= n < 2], pay default\nuser fix assignee=$INITIATOR -> a";
     let mut family = started(&counting(lines), ASKS);
-    family.caller(&format!("{0}; complete fix user=ines $amount=900; {0}", rounds[0]));
+    family.caller(&format!(
+        "{0}; complete fix user=ines $amount=900; {0}",
+        round("approve", "reject")
+    ));
     assert_eq!(family.state(), "rejected b");
 }
 

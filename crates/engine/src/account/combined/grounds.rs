@@ -146,16 +146,24 @@ fn is_of_task(ctx: &Ctx<'_>, vote: Option<u64>, name: &str) -> bool {
 /// True for what the initiator says in her own task, in a variable that approvers answer in too. It only says that she
 /// goes on.
 fn is_request(ctx: &Ctx<'_>, vote: &Transition, name: &str) -> bool {
-    let is_hers = |node| people::is_submission(ctx, node);
-    ctx.state().initiator() == Some(&*vote.operator)
-        && is_hers(vote.element)
-        && ctx.model.computing(name).any(|it| !is_hers(it.at.element()))
+    is_hers(ctx, vote)
+        && ctx.model.computing(name).any(|it| !people::is_submission(ctx, it.at.element()))
+}
+
+/// True for a vote in the initiator's own task, also if she has handed that on.
+fn is_hers(ctx: &Ctx<'_>, vote: &Transition) -> bool {
+    let (state, by) = (ctx.state(), &*vote.operator);
+    people::is_submission(ctx, vote.element)
+        && (state.initiator() == Some(by) || state.has_done_her_work(vote.element, by))
 }
 
 /// The one among some visits that has approved with a vote.
 fn approver<'c>(ctx: &Ctx<'_>, visits: &[&'c Visit], vote: Option<u64>) -> Option<&'c Visit> {
     let has_it = |it: &&Visit| it.decided.iter().any(|it| Some(it.revision) == vote);
-    visits.iter().copied().find(has_it).filter(|it| interrupted::has_approved(ctx, it))
+    let approves = |visit: &&Visit| {
+        interrupted::has_approved(ctx, visit) && !visit.decided.iter().any(|it| is_hers(ctx, it))
+    };
+    visits.iter().copied().find(has_it).filter(approves)
 }
 
 /// What a refusal would have given in the place of an answer. None if that is no approval.
@@ -254,7 +262,7 @@ impl<'c> Round<'c> {
                 (change.writer.is_some()
                     && is_by_bystander(ctx, &self.earlier, change, &answer.name)
                     && !self.earlier.iter().any(is_reset)
-                    && !self.asks_anew(ctx, source.element, (&answer.name, at)))
+                    && !self.asks_anew(ctx, source.element, (&answer.name, at, change)))
                 .then_some(Doubt::Overwrites(source.element))
             }
             Some(_) => None,
@@ -264,7 +272,12 @@ impl<'c> Round<'c> {
 
     /// True if a variable that was written at a revision has only said that the request goes on: the lines lead back to
     /// the node that has refused, other values have left that out, or somebody decides in its place.
-    fn asks_anew(&self, ctx: &Ctx<'_>, refused: ElementIndex, (name, at): (&str, u64)) -> bool {
+    fn asks_anew(
+        &self,
+        ctx: &Ctx<'_>,
+        refused: ElementIndex,
+        (name, at, change): (&str, u64, &Change),
+    ) -> bool {
         let (definition, lines) = (ctx.model.definition(), self.spot.visit(ctx.state()));
         let reach = |from: Vec<Point>| can_reach(definition, from, Some(lines.element));
         let leads_back = |flows: &[FlowIndex]| {
@@ -278,8 +291,23 @@ impl<'c> Round<'c> {
                     && !leads_back(&choice.flows)
             })
         };
+        // Lines that no answer comes to but hers were drawn for that.
+        let mut votes = ctx.state().decisions().iter();
+        let is_for_her = votes
+            .find(|it| change.writer.iter().any(|by| by.vote == it.revision))
+            .is_some_and(|her| {
+                let others = ctx
+                    .model
+                    .computing(name)
+                    .map(|it| it.at.element())
+                    .filter(|it| *it != her.element);
+                !can_reach(definition, others.map(Point::Out), Some(her.element))
+                    .contains(&Point::In(lines.element))
+            });
         let stands_in = |node| {
-            said::gives(ctx, node, name) || can_approve(definition, Point::Out(refused), Some(node))
+            is_for_her
+                || said::gives(ctx, node, name)
+                || can_approve(definition, Point::Out(refused), Some(node))
         };
         let has_stood_in = |it: &Visit| interrupted::has_approved(ctx, it) && stands_in(it.element);
         let mut between = self.earlier.iter().filter(|it| it.gave > at);

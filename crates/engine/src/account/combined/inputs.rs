@@ -211,12 +211,6 @@ impl<'a> Inputs<'a> {
         earlier.flat_map(model::results).any(|it| *it == *answer.name)
     }
 
-    /// True if a script has run more than once, as one that counts over several rounds does.
-    pub(in crate::account) fn spans_rounds(&self, ctx: &Ctx<'_>) -> bool {
-        let mut seen = BTreeSet::new();
-        !self.scripts.iter().all(|it| seen.insert(it.spot.visit(ctx.state()).element))
-    }
-
     /// Where several nodes answer under one name, the same value behind a further decision is another answer.
     fn has_read(&self, ctx: &Ctx<'_>, reading: &Reading, answer: &Answer) -> bool {
         let round =

@@ -27,7 +27,7 @@ pub(super) struct People {
     lost_says: BTreeMap<ElementIndex, (u32, u64)>,
     /// The last move of an administrator, if it led to a node that was not on the way.
     detour: Option<Detour>,
-    /// The open tasks that the last retract has undone.
+    /// The open tasks and calls that the last retract has undone.
     retracted: Vec<LocalId>,
 }
 
@@ -90,6 +90,11 @@ impl Instance {
         self.people().into_iter().flat_map(|it| &it.lost_says).map(|(node, it)| (*node, *it))
     }
 
+    /// True for a task or call that was open when the last move back, a retract, undid it.
+    pub(crate) fn was_retracted(&self, activity: LocalId) -> bool {
+        self.people().is_some_and(|it| it.retracted.contains(&activity))
+    }
+
     pub(crate) fn detour(&self) -> Option<Detour> {
         self.people()?.detour
     }
@@ -123,9 +128,14 @@ impl Instance {
                     .any(|undone| (undone.element, undone.visit) == (it.element, it.number))
         });
         let lost = Vec::from_iter(lost.map(|it| (it.element, (it.number, self.revision))));
-        let undone = self.activities().having(Measure::Tasks).filter(|(_, open)| {
-            went.kind == BackKind::Retract && went.path.iter().any(|it| it.element == open.element)
-        });
+        let undone = self
+            .activities()
+            .having(Measure::Tasks)
+            .chain(self.activities().having(Measure::Calls))
+            .filter(|(_, open)| {
+                went.kind == BackKind::Retract
+                    && went.path.iter().any(|it| it.element == open.element)
+            });
         let retracted = undone.map(|it| *it.0).collect();
         let people = &mut self.account.seldom().people;
         people.lost_says.extend(lost);
@@ -256,7 +266,7 @@ impl Instance {
         let items = task.units.iter().flat_map(|unit| &unit.items);
         let is_before = matches!(task.origin, TaskOrigin::Inserted { step }
             if self.inserted().get(&step).is_some_and(|it| it.before));
-        let is_retracted = self.people().is_some_and(|it| it.retracted.contains(&id));
+        let is_retracted = self.was_retracted(id);
         let added = items.filter_map(|item| self.added_approver(*item));
         let added = Vec::from_iter(added.map(|(site, it)| {
             let has_approved = it.approved_at.is_some();
