@@ -65,6 +65,7 @@ fn raised(item: Key, standing: &Standing) -> Option<&Trouble> {
 fn words(item: Key, Reply { standing, warnings, .. }: &Reply) -> String {
     let stands = match &standing.outcome {
         Some(outcome) => format!("has ended with {}", outcome.code),
+        None if standing.nodes().is_empty() => "has no open node".to_owned(),
         None => format!("stands at {}", standing.nodes().join(", ")),
     };
     let incident =

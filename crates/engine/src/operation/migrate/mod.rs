@@ -51,12 +51,7 @@ pub(crate) fn step(
     let versions = Versions { old: ctx.model, new: &model, indexes: &indexes };
     check_votes(&versions, before).map_err(refusal)?;
     crate::account::rules::migration::check(&ctx, &model, &indexes).map_err(refusal)?;
-    if let Some(payment) = crate::back::kept_payment(&ctx) {
-        let id = &ctx.element(payment).id;
-        return Err(refusal(format!(
-            "a return is to go straight back past {id}, which another version would pay again; migrate after the new submit"
-        )));
-    }
+    check_returns(&ctx).map_err(refusal)?;
     let left_behind = crate::account::interrupted::left_behind::nodes(&ctx);
     let objections = Objections::of(&ctx);
     let closed = versions.close(&mut ctx).map_err(refusal)?;
@@ -118,6 +113,14 @@ fn joined(mut whole: Step, later: Vec<Step>, now: Millis) -> Step {
         whole.after = part.after;
     }
     Step { effects: effects(&whole.events, &whole.after, now), ..whole }
+}
+
+fn check_returns(ctx: &Ctx<'_>) -> Result<(), String> {
+    let Some(payment) = crate::back::kept_payment(ctx) else { return Ok(()) };
+    Err(format!(
+        "a return is to go straight back past {}, which another version would pay again; migrate after the new submit",
+        ctx.element(payment).id
+    ))
 }
 
 /// The new version must have all that the instance needs.
