@@ -1,7 +1,7 @@
 //! Files in which the initiator sends the variable of the approvers, to say that her request goes on.
 
 use crate::one_account::Family;
-use crate::unread_answers::{ASKS, assert_stops, bound, started};
+use crate::unread_answers::{ASKS, LATER, assert_stops, bound, started};
 
 const PLAIN: &str = "user fix assignee=$INITIATOR";
 const BOUND: &str = "<userTask id=\"fix\" quorate:assignee=\"$INITIATOR\"><extensionElements>\
@@ -11,7 +11,7 @@ const READS: &str = "xor x -> pay [= lawOk], fix default";
 /// Law has refused, and she has sent its variable as true.
 fn appealed(first: &str, her_task: &str, rest: &str) -> Family {
     let mut family = refused(first, her_task, rest);
-    family.caller("complete fix user=ines $lawOk=true");
+    family.caller(APPEALS);
     family
 }
 
@@ -22,7 +22,7 @@ fn refused(first: &str, her_task: &str, rest: &str) -> Family {
         bound("law")
     );
     let mut family = started(&process, ASKS);
-    family.caller("complete law user=law decision=reject");
+    family.caller(REJECTS);
     family
 }
 
@@ -80,4 +80,55 @@ fn lines_that_only_her_answer_comes_to_may_lead_on_to_the_next_approver() {
     let mut family = appealed(first, PLAIN, "xor y -> cfo [= lawOk], no default");
     family.caller("complete cfo user=cfo");
     assert_eq!(family.state(), "pay");
+}
+
+const CALL: &str = "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\" \
+    propagateAllChildVariables=\"true\"/></extensionElements></callActivity>";
+const LAST: &str = "xor y -> pay [= lawOk = true], no default
+    job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected";
+const REJECTS: &str = "complete law user=law decision=reject";
+const APPEALS: &str = "complete fix user=ines $lawOk=true";
+
+#[test]
+fn no_call_makes_her_yes_an_approval() {
+    let law = |approved: &str, refused: &str| {
+        let task = bound("law");
+        format!(
+            "start s -> law\n{task}\nflow law -> x\nxor x -> {approved} [= lawOk], {refused} default"
+        )
+    };
+    for task in [PLAIN, BOUND] {
+        let caller = format!("{}\n{CALL}\nflow c -> y\n{LAST}", law("pay", "c"));
+        let mut family = started(&caller, &format!("start s -> fix\n{task} -> e\nend e"));
+        family.caller(REJECTS);
+        family.child(APPEALS);
+        assert_stops(&mut family, "has replaced the refusal of law", "rejected no");
+
+        let caller = format!("start s -> c\n{CALL}\nflow c -> y\n{LAST}");
+        let mut family = started(&caller, &format!("{}\n{task} -> e\nend e", law("e", "fix")));
+        family.child(&format!("{REJECTS}; {APPEALS}"));
+        assert_stops(&mut family, "has replaced the refusal of c", "rejected no");
+
+        let mut family = started(&caller, &format!("{}\n{task} -> law\nend e", law("e", "fix")));
+        family.child(&format!("{REJECTS}; {APPEALS}; complete law user=law"));
+        assert_eq!(family.state(), "pay");
+
+        let above =
+            law("e", "fix").replace("s -> law", "s -> g\nxor g -> law [= amount > 50], e default");
+        let mut family = started(&caller, &format!("{above}\n{task} -> g\nend e"));
+        family.child(&format!("{REJECTS}; {APPEALS} $amount=10"));
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+#[test]
+fn her_yes_stands_in_for_no_approver_whom_a_timer_has_ended() {
+    let process = format!(
+        "start s -> f\nand f -> law, fix\n{}\nflow law -> m\nboundary t on=law duration=PT1H -> m
+        xor m -> j\n{BOUND} -> j\nand j -> y\n{LAST}",
+        bound("law")
+    );
+    let mut family = started(&process, ASKS);
+    family.caller(&format!("{APPEALS}; {LATER}"));
+    assert_eq!(family.state(), "rejected no");
 }

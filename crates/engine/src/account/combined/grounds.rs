@@ -15,8 +15,8 @@ use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::flow::route;
-use crate::instance::{Change, Transition, Visit};
-use crate::{APPROVE, REJECT, is_refusal, people};
+use crate::instance::{Change, Visit};
+use crate::{APPROVE, REJECT, is_refusal};
 
 const FOREIGN: &str = "is from no decision of its task that stands";
 const SKIP: &str = "is a skip";
@@ -139,29 +139,16 @@ fn is_of_task(ctx: &Ctx<'_>, vote: Option<u64>, name: &str) -> bool {
     ctx.state().decisions().iter().any(|it| {
         Some(it.revision) == vote
             && said::gives(ctx, it.element, name)
-            && !is_request(ctx, it, name)
+            && !said::is_request(ctx, it, name)
     })
-}
-
-/// True for what the initiator says in her own task, in a variable that approvers answer in too. It only says that she
-/// goes on.
-fn is_request(ctx: &Ctx<'_>, vote: &Transition, name: &str) -> bool {
-    is_hers(ctx, vote)
-        && ctx.model.computing(name).any(|it| !people::is_submission(ctx, it.at.element()))
-}
-
-/// True for a vote in the initiator's own task, also if she has handed that on.
-fn is_hers(ctx: &Ctx<'_>, vote: &Transition) -> bool {
-    let (state, by) = (ctx.state(), &*vote.operator);
-    people::is_submission(ctx, vote.element)
-        && (state.initiator() == Some(by) || state.has_done_her_work(vote.element, by))
 }
 
 /// The one among some visits that has approved with a vote.
 fn approver<'c>(ctx: &Ctx<'_>, visits: &[&'c Visit], vote: Option<u64>) -> Option<&'c Visit> {
     let has_it = |it: &&Visit| it.decided.iter().any(|it| Some(it.revision) == vote);
     let approves = |visit: &&Visit| {
-        interrupted::has_approved(ctx, visit) && !visit.decided.iter().any(|it| is_hers(ctx, it))
+        interrupted::has_approved(ctx, visit)
+            && !visit.decided.iter().any(|it| said::is_hers(ctx, it))
     };
     visits.iter().copied().find(has_it).filter(approves)
 }
@@ -183,7 +170,8 @@ fn said_for(ctx: &Ctx<'_>, visit: &Visit, answer: &Answer) -> Option<Said> {
             (*ctx.element(visit.element).id == **node).then(|| said::by_task(ctx, visit))?
         }
         None => said::in_variable(ctx, visit, &answer.name).filter(|it| {
-            *it != Said::Yes || !visit.decided.iter().any(|it| is_request(ctx, it, &answer.name))
+            *it != Said::Yes
+                || !visit.decided.iter().any(|it| said::is_request(ctx, it, &answer.name))
         }),
     }
 }
@@ -259,10 +247,14 @@ impl<'c> Round<'c> {
                 let (at, change) = changed_before(ctx, answer)?;
                 let is_reset =
                     |it: &&Visit| it.gave > at && said::is_set_by_file(ctx, it, &answer.name);
-                (change.writer.is_some()
-                    && is_by_bystander(ctx, &self.earlier, change, &answer.name)
+                let vote = change.writer.as_ref()?.vote;
+                let is_from_call = |it: &&Visit| {
+                    it.gave == vote && said::hands_back_request(ctx, it, &answer.name)
+                };
+                ((is_by_bystander(ctx, &self.earlier, change, &answer.name)
+                    || self.earlier.iter().any(is_from_call))
                     && !self.earlier.iter().any(is_reset)
-                    && !self.asks_anew(ctx, source.element, (&answer.name, at, change)))
+                    && !self.asks_anew(ctx, source.element, (&answer.name, at, vote)))
                 .then_some(Doubt::Overwrites(source.element))
             }
             Some(_) => None,
@@ -276,7 +268,7 @@ impl<'c> Round<'c> {
         &self,
         ctx: &Ctx<'_>,
         refused: ElementIndex,
-        (name, at, change): (&str, u64, &Change),
+        (name, at, vote): (&str, u64, u64),
     ) -> bool {
         let (definition, lines) = (ctx.model.definition(), self.spot.visit(ctx.state()));
         let reach = |from: Vec<Point>| can_reach(definition, from, Some(lines.element));
@@ -292,18 +284,13 @@ impl<'c> Round<'c> {
             })
         };
         // Lines that no answer comes to but hers were drawn for that.
-        let mut votes = ctx.state().decisions().iter();
-        let is_for_her = votes
-            .find(|it| change.writer.iter().any(|by| by.vote == it.revision))
-            .is_some_and(|her| {
-                let others = ctx
-                    .model
-                    .computing(name)
-                    .map(|it| it.at.element())
-                    .filter(|it| *it != her.element);
-                !can_reach(definition, others.map(Point::Out), Some(her.element))
-                    .contains(&Point::In(lines.element))
-            });
+        let has_written =
+            |it: &&&Visit| it.gave == vote || it.decided.iter().any(|it| it.revision == vote);
+        let is_for_her = self.earlier.iter().rfind(has_written).is_some_and(|her| {
+            let others = ctx.model.computing(name).map(|it| it.at.element());
+            let others = others.filter(|it| *it != her.element).chain([refused]).map(Point::Out);
+            !can_reach(definition, others, Some(her.element)).contains(&Point::In(lines.element))
+        });
         let stands_in = |node| {
             is_for_her
                 || said::gives(ctx, node, name)

@@ -5,11 +5,11 @@ use expr::Value;
 
 use super::inputs::mapped_values;
 use super::verdicts;
-use crate::account::{called, calls, choices};
+use crate::account::{Point, called, calls, can_reach, choices, interrupted, trail};
 use crate::ctx::Ctx;
 use crate::event::Automatic;
-use crate::instance::{Instance, Visit};
-use crate::is_refusal;
+use crate::instance::{Instance, Transition, Visit};
+use crate::{is_refusal, people};
 
 /// What has come of a visit that was to answer.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -43,9 +43,11 @@ pub(super) fn in_variable(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Option<Sa
     if matches!(ctx.element(visit.element).kind, ElementKind::UserTask(_)) {
         return gives(ctx, visit.element, name).then(|| by_task(ctx, visit))?;
     }
+    let is_request = hands_back_request(ctx, visit, name);
     let last = |there: &Ctx<'_>, own: &str| {
         let mut visits = standing(there);
         values(there, &visits, own).first()?;
+        visits.retain(|it| !(is_request && it.decided.iter().any(|it| is_hers(there, it))));
         visits.sort_by_key(|it| it.gave);
         let is_default = visits.iter().any(|it| is_set_by_file(there, it, own));
         match visits.iter().rev().find_map(|it| in_variable(there, it, own)) {
@@ -54,7 +56,67 @@ pub(super) fn in_variable(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Option<Sa
             said => said,
         }
     };
-    verdicts::said_by_call(ctx, visit, name).or_else(|| in_call(ctx, visit, name, &last))
+    let is_mapped = calls::outputs(ctx, visit.element).any(|it| it.target == [name]);
+    let is_rejected = || {
+        is_mapped
+            && visit
+                .called
+                .last()
+                .is_some_and(|it| called::inside(ctx, *it, called::is_rejected) == Some(true))
+    };
+    let by_call = verdicts::said_by_call(ctx, visit, name).filter(|_| !is_request);
+    by_call
+        .or_else(|| in_call(ctx, visit, name, &last))
+        .or_else(|| is_rejected().then_some(Said::No))
+}
+
+/// True if a call hands back in a variable what the initiator has sent in her own task, unless her new values have
+/// needed no approver there.
+pub(super) fn hands_back_request(ctx: &Ctx<'_>, call: &Visit, name: &str) -> bool {
+    let is_last = |there: &Ctx<'_>, own: &str| {
+        let vote = there.state().writer_of(own)?.vote;
+        let mut visits = standing(there);
+        visits.sort_by_key(|it| it.gave);
+        let has_written = |it: &Visit| {
+            it.decided.iter().any(|it| it.revision == vote && is_hers(there, it))
+                || (it.gave == vote && hands_back_request(there, it, own))
+        };
+        let at = visits.iter().position(|it| has_written(it))?;
+        let has_left_out_approver = |it: &Visit| {
+            let ahead = || {
+                can_reach(
+                    there.model.definition(),
+                    [Point::Out(it.element)],
+                    Some(visits[at].element),
+                )
+            };
+            it.decision.iter().any(|it| !it.inputs.keys().any(|it| trail::is_result(there, it)))
+                && ahead()
+                    .iter()
+                    .any(|it| it.element() != visits[at].element && gives(there, it.element(), own))
+        };
+        // Whoever has approved since may have sent the same value.
+        Some(
+            !visits[at + 1..]
+                .iter()
+                .any(|it| interrupted::has_approved(there, it) || has_left_out_approver(it)),
+        )
+    };
+    in_call(ctx, call, name, &is_last) == Some(true)
+}
+
+/// True for what the initiator says in her own task, in a variable that approvers answer in too. It only says that she
+/// goes on.
+pub(super) fn is_request(ctx: &Ctx<'_>, vote: &Transition, name: &str) -> bool {
+    is_hers(ctx, vote)
+        && ctx.model.computing(name).any(|it| !people::is_submission(ctx, it.at.element()))
+}
+
+/// True for a vote in the initiator's own task, also if she has handed that on.
+pub(super) fn is_hers(ctx: &Ctx<'_>, vote: &Transition) -> bool {
+    let (state, by) = (ctx.state(), &*vote.operator);
+    people::is_submission(ctx, vote.element)
+        && (state.initiator() == Some(by) || state.has_done_her_work(vote.element, by))
 }
 
 pub(super) fn gives(ctx: &Ctx<'_>, task: ElementIndex, name: &str) -> bool {

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
-use super::said::Said;
+use super::said::{self, Said};
 use super::{weight_at, word_at};
 use crate::account::weight::Weight;
 use crate::account::{
@@ -359,6 +359,9 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
             let says = says_at(ctx, visit, name).into_iter().chain(instead);
             let has_deputy =
                 !is_around && path[index + 1..].iter().any(|it| is_deputy(ctx, it, name));
+            // Her yes speaks for no approver either.
+            let is_cut_off =
+                is_cut_off || visit.decided.iter().any(|it| said::is_request(ctx, it, name));
             found.extend(
                 says.chain((is_owed(ctx, visit, name) && !has_deputy).then_some(undecided))
                     .map(|it| (it, own, is_cut_off)),
