@@ -155,6 +155,27 @@ impl Vote {
         }
     }
 
+    /// A retract has ended an earlier vote. Whoever was added there, and had not approved, takes part again: with the
+    /// same person if the file names that one, and otherwise at the end.
+    pub(crate) fn keep_added(&mut self, earlier: &Self) {
+        for unit in &earlier.units {
+            let named = unit.seats.iter().position(|seat| !seat.is_added);
+            let is_owed =
+                |it: &(usize, &Seat)| it.1.is_added && !it.1.vote.is_some_and(|vote| vote.0);
+            for (at, seat) in unit.seats.iter().enumerate().filter(is_owed) {
+                let is_partner =
+                    |it: &Seat| named.is_some_and(|named| unit.seats[named].who == it.who);
+                let mut units = self.units.iter_mut();
+                let seat = Seat::added(&seat.who);
+                match units.find_map(|it| Some((it.seats.iter().position(is_partner)?, it))) {
+                    Some((place, own)) if Some(at) < named => own.seats.insert(place, seat),
+                    Some((_, own)) => own.seats.push(seat),
+                    None => self.units.push(Unit { weight: 1, seats: vec![seat] }),
+                }
+            }
+        }
+    }
+
     /// True if somebody who has left is still to speak, and the vote would pass more easily without.
     pub(crate) fn is_owed_by(&self, gone: &BTreeSet<String>) -> bool {
         let all_count = matches!(self.how, How::All | How::Percent(_));

@@ -112,6 +112,8 @@ pub(crate) struct Race {
     vote: Vote,
     /// The vote as it stood when somebody returned to the draft.
     interrupted: Vote,
+    /// The vote that the initiator has ended by taking her submit back.
+    retracted: Option<Vote>,
     at: At,
     /// Where the next submit leads: into a new vote, or straight back.
     straight: Option<At>,
@@ -139,6 +141,7 @@ impl Race {
             told: format!("{text}---\n"),
             vote: plan.vote(1),
             interrupted: plan.vote(1),
+            retracted: None,
             at: At::Draft,
             straight: None,
             amount: 1,
@@ -210,6 +213,7 @@ impl Race {
                 // Where the flow went straight back, it does so again.
                 self.say("retract draft user=ines")?;
                 (self.at, self.just_submitted) = (At::Draft, false);
+                self.retracted = Some(self.vote.clone());
                 Ok(())
             }
             At::Vote => {
@@ -241,6 +245,9 @@ impl Race {
         match back {
             Some(at) => (self.vote, self.at) = (interrupted, at),
             None => (self.vote, self.at) = (self.plan.vote(amount), At::Vote),
+        }
+        if let Some(retracted) = self.retracted.take().filter(|_| back.is_none()) {
+            self.vote.keep_added(&retracted);
         }
         self.vote.amount = amount;
         self.just_submitted = self.at == At::Vote;
