@@ -280,6 +280,30 @@ test('a request that has not earned its approval says what is missing, and is as
   await isWith(key, 'dora');
 });
 
+test('a payment that has stopped names the refusal or the change that it has met', async t => {
+  const pay = '<serviceTask id="pay" q:jobType="pay" q:pays="true"/>';
+  const reads = `<exclusiveGateway id="reads"/><sequenceFlow id="on" sourceRef="pay" targetRef="reads"/>
+    <sequenceFlow id="yes" sourceRef="reads" targetRef="end"><conditionExpression>= decision = "approve"</conditionExpression></sequenceFlow>
+    <sequenceFlow id="again" sourceRef="reads" targetRef="cfo"><conditionExpression>= decision = "reject"</conditionExpression></sequenceFlow>`;
+  const cfo = task('cfo', 'CFO', 'guarded="amount"', 'lea').replace('onReject="finish"', '');
+  await server.deploy(payment('early', cfo, pay).replace(/<sequenceFlow id="to-end".*?>/, reads));
+  const refused = await start('early', 'ines', { amount: 100 });
+  const [work] = await workOf(refused);
+  await server.post(`/v1/tasks/${work.key}/complete`, { operator: { user: 'lea' }, decision: 'reject' });
+  const page = await server.open(t, `/instances/${refused}`, { user: ADMIN.user });
+  await sees(page, 'CFO: the rejection by Lea Novak still stands');
+
+  const inner = `<subProcess id="part"><startEvent id="in"/>${cfo}<endEvent id="out"/>
+    <sequenceFlow id="first" sourceRef="in" targetRef="cfo"/><sequenceFlow id="last" sourceRef="cfo" targetRef="out"/></subProcess>`;
+  await server.deploy(payment('raised', inner, '<serviceTask id="price" q:jobType="price"/>', pay));
+  const changed = await start('raised', 'ines', { amount: 100 });
+  await approve(changed, 'lea');
+  const { jobs } = await server.post('/v1/jobs/activate', { job_type: 'price', worker: 'w', wait_ms: 10_000 });
+  await server.post(`/v1/jobs/${jobs[0].key}/complete`, { variables: { amount: 900 } });
+  await page.goto(`/operate/instances/${changed}`);
+  await sees(page.getByRole('region', { name: 'Incident' }), 'CFO: Amount changed after the approval');
+});
+
 test('a waiver that a change has outdated is moved back or waived again, and the time line has the reason', async t => {
   const steps = [task('head', 'Head', 'guarded="amount"', 'mia'), task('cfo', 'CFO', '', 'dora')];
   await server.deploy(payment('outdated', ...steps));
