@@ -50,7 +50,7 @@ pub(super) fn process(ctx: &Ctx<'_>, call: ElementIndex) -> Option<DefinitionRef
     now.or_else(|| Some(started.clone()))
 }
 
-/// Those of all calls that were made.
+/// The model of that process, for each call that was made.
 pub(super) fn models(ctx: &Ctx<'_>) -> impl Iterator<Item = (ElementIndex, Arc<Model>)> {
     let calls = ctx.state().account().calls();
     calls.filter_map(|call| Some((call, ctx.library.model(&process(ctx, call)?)?)))

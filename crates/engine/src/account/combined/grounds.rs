@@ -8,7 +8,7 @@ use super::said::{self, Said};
 use super::{other_lines, unread, verdicts};
 use crate::account::recount::Retry;
 use crate::account::{
-    Entry, Point, can_approve, can_reach, choices, interrupted, recount, tokens, trail, way,
+    Entry, Point, can_approve, can_reach, choices, interrupted, recount, tokens, way,
 };
 use crate::approval::verdict;
 use crate::back::{Spot, rules_of};
@@ -29,7 +29,7 @@ enum Doubt {
     Foreign,
     /// It may not turn any line.
     Unanswered,
-    /// Neither may this, which a bystander has written over the refusal of a node.
+    /// A bystander has written it over the refusal of this node, so it may not turn any line.
     Overwrites(ElementIndex),
 }
 
@@ -277,11 +277,9 @@ impl<'c> Round<'c> {
             reach(targets.collect()).contains(&Point::In(refused))
         };
         let has_left_it_out = |it: &Visit| {
-            it.decision.as_ref().is_some_and(|choice| {
-                !choice.inputs.keys().any(|it| trail::is_result(ctx, it))
-                    && leads_back(&ctx.element(it.element).outgoing)
-                    && !leads_back(&choice.flows)
-            })
+            said::has_chosen_by_data(ctx, it)
+                && leads_back(&ctx.element(it.element).outgoing)
+                && !it.decision.iter().any(|it| leads_back(&it.flows))
         };
         // Lines that no answer comes to but hers were drawn for that.
         let has_written =

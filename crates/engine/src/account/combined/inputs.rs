@@ -211,7 +211,8 @@ impl<'a> Inputs<'a> {
         earlier.flat_map(model::results).any(|it| *it == *answer.name)
     }
 
-    /// Where several nodes answer under one name, the same value behind a further decision is another answer.
+    /// True if a choice or script has read an answer. Where several nodes answer under one name, the same value behind a
+    /// further decision is another answer.
     fn has_read(&self, ctx: &Ctx<'_>, reading: &Reading, answer: &Answer) -> bool {
         let round =
             |spot: Spot| self.deciders.partition_point(|it| *it < spot.visit(ctx.state()).gave);

@@ -43,11 +43,11 @@ pub(super) fn in_variable(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Option<Sa
     if matches!(ctx.element(visit.element).kind, ElementKind::UserTask(_)) {
         return gives(ctx, visit.element, name).then(|| by_task(ctx, visit))?;
     }
-    let is_request = hands_back_request(ctx, visit, name);
+    let is_from_her = hands_back_request(ctx, visit, name);
     let last = |there: &Ctx<'_>, own: &str| {
         let mut visits = standing(there);
         values(there, &visits, own).first()?;
-        visits.retain(|it| !(is_request && it.decided.iter().any(|it| is_hers(there, it))));
+        visits.retain(|it| !(is_from_her && it.decided.iter().any(|it| is_hers(there, it))));
         visits.sort_by_key(|it| it.gave);
         let is_default = visits.iter().any(|it| is_set_by_file(there, it, own));
         match visits.iter().rev().find_map(|it| in_variable(there, it, own)) {
@@ -64,7 +64,7 @@ pub(super) fn in_variable(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> Option<Sa
                 .last()
                 .is_some_and(|it| called::inside(ctx, *it, called::is_rejected) == Some(true))
     };
-    let by_call = verdicts::said_by_call(ctx, visit, name).filter(|_| !is_request);
+    let by_call = verdicts::said_by_call(ctx, visit, name).filter(|_| !is_from_her);
     by_call
         .or_else(|| in_call(ctx, visit, name, &last))
         .or_else(|| is_rejected().then_some(Said::No))
@@ -90,7 +90,7 @@ pub(super) fn hands_back_request(ctx: &Ctx<'_>, call: &Visit, name: &str) -> boo
                     Some(visits[at].element),
                 )
             };
-            it.decision.iter().any(|it| !it.inputs.keys().any(|it| trail::is_result(there, it)))
+            has_chosen_by_data(there, it)
                 && ahead()
                     .iter()
                     .any(|it| it.element() != visits[at].element && gives(there, it.element(), own))
@@ -117,6 +117,11 @@ pub(super) fn is_hers(ctx: &Ctx<'_>, vote: &Transition) -> bool {
     let (state, by) = (ctx.state(), &*vote.operator);
     people::is_submission(ctx, vote.element)
         && (state.initiator() == Some(by) || state.has_done_her_work(vote.element, by))
+}
+
+/// True if the lines of a visit have chosen without reading a result.
+pub(super) fn has_chosen_by_data(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    visit.decision.iter().any(|it| !it.inputs.keys().any(|it| trail::is_result(ctx, it)))
 }
 
 pub(super) fn gives(ctx: &Ctx<'_>, task: ElementIndex, name: &str) -> bool {
