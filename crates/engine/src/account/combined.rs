@@ -4,7 +4,9 @@
 //! variable stands for a decision.
 
 mod answers;
+mod appeals;
 pub(crate) mod call_words;
+mod counts;
 mod grounds;
 pub(super) mod inputs;
 mod outcomes;
@@ -194,6 +196,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         owed_by_lines,
         answers::skipped,
         grounds::spared,
+        appeals::unheard,
         answers::wants_more,
     ];
     all.into_iter().find_map(|it| it(ctx, spot))
@@ -202,7 +205,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
 fn owed_by_lines(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let inputs = Inputs::of_lines(ctx, spot, spot.visit(ctx.state()).decision.as_ref()?);
     let all = [answers::misread, answers::kept_back, answers::forgotten, grounds::lacking];
-    all.into_iter().find_map(|it| it(ctx, spot, &inputs))
+    all.into_iter().find_map(|it| it(ctx, spot, &inputs)).or_else(|| counts::padded(ctx, spot))
 }
 
 /// Those on the way to a branch, if nobody has decided yet. Lines may still have left out a guard.

@@ -19,6 +19,7 @@ use expr::{Decimal, Value};
 use self::first_round::Forgotten;
 pub(super) use self::first_round::{first_round, is_of_file};
 use self::history::History;
+pub(super) use self::steps::with_addition;
 use super::way::is_over;
 use super::{Entry, Point, called, calls, choices, derived, rests, way};
 use crate::back::{Spot, rules_of};

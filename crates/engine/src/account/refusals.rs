@@ -168,6 +168,20 @@ pub(super) fn is_read_by(ctx: &Ctx<'_>, spot: Spot, counts: &dyn Fn(Spot) -> boo
     matches!(first_reading(ctx, &readings, &entry), Read::At(_))
 }
 
+/// The visit whose lines have first read the refusal of a visit, if there is one and it is not waived.
+pub(super) fn lines_that_read(ctx: &Ctx<'_>, spot: Spot) -> Option<Spot> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let id = visit.done.as_ref().map_or(visit.gave, |done| done.revision);
+    let read = match visit.done {
+        _ if state.account().waived_at(DebtKind::Refusal, id).is_some() => None,
+        None => called::refusal(ctx, spot),
+        Some(_) => is_refused(ctx, visit).then(|| {
+            first_reading(ctx, &readings(ctx), &Entry::new(DebtKind::Refusal, state, spot, id))
+        }),
+    };
+    if let Some(Read::At(lines)) = read { Some(lines) } else { None }
+}
+
 /// A refusal that the lines of a visit have read, until its token has come where they lead. None if they
 /// can lead to an approval.
 fn carried(ctx: &Ctx<'_>, line: Spot, entry: Entry) -> Option<Refusal> {

@@ -1,6 +1,8 @@
 //! Whether lines tell a refusal from an approval. They choose again with an approval in its place, and with other
 //! results of the other nodes.
 
+use std::mem::discriminant;
+
 use bpmn::{ElementIndex, FlowIndex};
 use expr::Value;
 
@@ -59,6 +61,29 @@ pub(super) fn tells(
         let unlifted = Vec::from_iter(case.iter().filter(|it| !it.lifts).cloned());
         (unlifted.len() == case.len() || refused == chosen(&unlifted, None))
             && is_told_apart(ctx, visit, differs)
+    })
+}
+
+/// The same for an answer that holds the refusal, if nobody knows what an approval would have made of it.
+pub(super) fn may_tell(
+    ctx: &Ctx<'_>,
+    lines: (Spot, &[FlowIndex]),
+    inputs: &Inputs<'_>,
+    unknown: &Answer,
+    held: &[Held<'_>],
+    others: &[&Answer],
+) -> bool {
+    let others = Vec::from_iter(others.iter().copied().filter(|it| !std::ptr::eq(*it, unknown)));
+    let is_alike = |it: &Value| discriminant(it) == discriminant(&unknown.value);
+    let ends = [i64::MIN.into(), i64::MAX.into(), "".into(), true.into(), false.into()];
+    let mut values = Vec::from_iter(inputs.constants(ctx).cloned().chain(ends));
+    values.retain(|it| *it != unknown.value && (is_alike(it) || unknown.value == Value::Null));
+    if values.is_empty() {
+        values.push(Value::Null);
+    }
+    values.into_iter().any(|value| {
+        let held = Vec::from_iter(held.iter().cloned().chain([(unknown, vec![value])]));
+        tells(ctx, lines, inputs, &held, &others)
     })
 }
 

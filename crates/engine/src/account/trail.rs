@@ -2,8 +2,8 @@
 //!
 //! Each is computed once more with an approval in its place. Lines that would choose the same with those
 //! values have not read the refusal. A script that joins several results counts as part of the lines. Where the
-//! engine can't compute a variable again, as for a bean or a running count, a line that reads it has, unless it is a default line that
-//! can lead to an approval.
+//! engine can't compute a variable again, as for a bean or a running count, the lines are tried with each value that they
+//! may tell from it. Then a default line that can lead to an approval has read nothing.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
-use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES, is_digest};
+use crate::instance::{Change, DECISION, Decision, OUTCOME_VARIABLES, Occasion, is_digest};
 use crate::model::Role;
 use crate::model::readers::Reader;
 
@@ -51,8 +51,9 @@ impl Trail {
             let is_replaced = it.since < at
                 && at < visit.gave
                 && state.variable(spot.branch, name) != it.values.first();
+            let is_new = is_replaced || state.account().was_changed(name, it.since, visit.gave);
             it.has_changed |=
-                is_replaced || state.account().was_changed(name, it.since, visit.gave);
+                is_new && !(it.is_running && has_only_run_on(ctx, name, it.since, visit.gave));
             !it.has_changed || ctx.model.verdicts().contains(&**name)
         });
     }
@@ -140,23 +141,28 @@ impl Trail {
         let is_formula = |name: &str| is_unknown(name) && !self.0[name].is_running;
         let inputs = Inputs::of_lines_through(ctx, spot, choice, &is_formula);
         let (answers, mut held, mut others) = (inputs.answers(), Vec::new(), Vec::new());
-        let mut is_out_of_sight = false;
+        let mut unknown = Vec::new();
         for answer in answers.iter().filter(|it| !inputs.is_computed(ctx, it)) {
             let is_made = |it: &&Computed| {
                 answer.spot == spot || it.first < answer.spot.visit(ctx.state()).gave
             };
             let computed = self.0.get(&answer.name).filter(is_made);
-            is_out_of_sight |=
-                answer.value != Value::Null && computed.is_some_and(Computed::is_unknown);
+            if answer.value != Value::Null && computed.is_some_and(Computed::is_unknown) {
+                unknown.push(answer);
+            }
             match computed.and_then(|it| it.approvals_for(&answer.value)).or_else(|| itself(answer))
             {
                 Some(approvals) => held.push((answer, approvals)),
                 None => others.push(answer),
             }
         }
-        is_out_of_sight |= held.is_empty() && choice.inputs.keys().any(|it| is_unknown(it));
-        (is_out_of_sight && !takes_default_on(ctx, visit.element, choice, node))
-            || telling::tells(ctx, (spot, &choice.flows), &inputs, &held, &others)
+        if held.is_empty() {
+            unknown.extend(answers.iter().filter(|it| it.spot == spot && is_unknown(&it.name)));
+        }
+        let lines = (spot, &choice.flows[..]);
+        let may_tell = |it: &&Answer| telling::may_tell(ctx, lines, &inputs, it, &held, &others);
+        telling::tells(ctx, lines, &inputs, &held, &others)
+            || (!takes_default_on(ctx, visit.element, choice, node) && unknown.iter().any(may_tell))
     }
 }
 
@@ -171,6 +177,23 @@ impl Computed {
         let is_unforeseen = !self.has_changed && *read != Value::Null && !approvals.contains(read);
         (refusal == read || is_unforeseen).then(|| approvals.to_vec())
     }
+}
+
+/// True if a count has changed between two revisions only by steps that add to it, as other branches do in any order,
+/// or by losing what undone steps had added.
+fn has_only_run_on(ctx: &Ctx<'_>, name: &str, after: u64, before: u64) -> bool {
+    let (state, steps) = (ctx.state(), ctx.model.building_on(name));
+    let mut visits = state.visits_that_stand();
+    visits.retain(|it| steps.iter().any(|step| step.0 == it.1.element));
+    let changes = state.account().changes_at(after.saturating_add(1));
+    let mut own = changes.take_while(|it| it.0 < before);
+    let goes_on = |(at, change): (u64, &Change)| {
+        change.before.iter().filter(|it| &*it.0 == name).all(|it| match change.occasion {
+            Occasion::Undo => matches!(it.1, Some(Value::Number(_) | Value::List(_))),
+            _ => visits.iter().any(|it| (it.1.gave..it.1.left).contains(&at)),
+        })
+    };
+    state.account().was_changed(name, after, before) && own.all(goes_on)
 }
 
 /// What a variable that is made of one task's decision alone is after a word.

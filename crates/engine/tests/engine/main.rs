@@ -73,6 +73,7 @@ mod notices;
 mod borrowed_answers;
 mod scripts_as_lines;
 mod appeals;
+mod unheard;
 mod cards;
 mod probes;
 mod receivers;

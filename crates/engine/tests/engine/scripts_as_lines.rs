@@ -1,8 +1,10 @@
 //! A formula reads a refusal, or misses it, whether it is on a line or in a script before that.
 
-use crate::unread_answers::{ASKS, bound, started};
+use crate::unread_answers::{ASKS, LATER, assert_stops, bound, started};
 
 const ENDS: &str = "job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected";
+const NO: &str = "end no outcome=no rejected";
+const PADDED: &str = "that it has counted twice, or that nobody has given";
 
 /// Each way to draw a choice that pays if a formula is true.
 fn drawings(formula: &str) -> [String; 4] {
@@ -85,6 +87,112 @@ fn a_running_count_outvotes_a_refusal_only_on_a_line_that_asks_for_it() {
         round("approve", "reject")
     ));
     assert_eq!(family.state(), "rejected b");
+}
+
+#[test]
+fn branches_count_their_votes_in_any_order() {
+    let branch = |node| {
+        format!(
+            "user {node} who={node} +guarded=amount -> {node}_n
+            eval {node}_n do==n+(if~decision=\"approve\"~then~1~else~0) result=n -> j"
+        )
+    };
+    let process = format!(
+        "start s -> i\neval i do==0 result=n -> f\nand f -> a, b, c\n{}
+        and j -> x\nxor x -> pay [= n >= 2], no default\n{ENDS}",
+        ["a", "b", "c"].map(branch).join("\n")
+    );
+    for order in ["abc", "acb", "bac", "bca", "cab", "cba"] {
+        for against in ["a", "b", "c", "ab", "ac", "bc"] {
+            let mut family = started(&process, ASKS);
+            for node in order.chars() {
+                let word = if against.contains(node) { "reject" } else { "approve" };
+                family.caller(&format!("complete {node} user={node} decision={word}"));
+            }
+            let wanted = if against.len() == 1 { "pay" } else { "rejected no" };
+            assert_eq!(family.state(), wanted, "{order}, against: {against}");
+        }
+    }
+}
+
+#[test]
+fn lines_that_would_take_any_count_have_read_no_refusal_in_it() {
+    for (limit, wanted) in [(500, "rejected b"), (50, "rejected no")] {
+        let lines = format!("xor x -> pay [= amount < {limit} or n >= 2], no default\n{NO}");
+        let mut family = started(&counting(&lines), ASKS);
+        family.caller("complete a user=a; complete b user=b decision=reject");
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn no_count_outvotes_a_refusal_with_an_approval_of_an_earlier_round() {
+    let lines = "xor x -> pay [= n >= 2], fix default\nuser fix assignee=$INITIATOR -> a";
+    let again = |word| {
+        let mut family = started(&counting(lines), ASKS);
+        let first = "complete a user=a decision=approve";
+        family.caller(&format!(
+            "{first}; complete b user=b decision=reject; complete fix user=ines; \
+             {first}; complete b user=b decision={word}"
+        ));
+        family
+    };
+    assert_stops(&mut again("reject"), PADDED, "fix");
+    assert_eq!(again("approve").state(), "pay");
+}
+
+#[test]
+fn no_count_outvotes_a_refusal_with_a_task_that_nobody_has_answered() {
+    let vote = "if~decision=\"approve\"~then~1~else~0";
+    for (first, adds, count) in
+        [("0", format!("n+({vote})"), "n"), ("[]", format!("append(n,{vote})"), "sum(n)")]
+    {
+        let process = |b: &str| {
+            let counts = |node, next| format!("eval {node}_n do=={adds} result=n -> {next}");
+            format!(
+                "start s -> i\neval i do=={first} result=n -> a\nuser a who=a -> a_n
+                user b who=b {b} -> b_n\nboundary t on=b duration=PT1H -> b_n\nuser c who=c -> c_n
+                {}\n{}\n{}\nxor x -> pay [= {count} >= 2], no default\n{ENDS}",
+                counts("a", "b"),
+                counts("b", "c"),
+                counts("c", "x")
+            )
+        };
+        for (b, between, stops) in [
+            ("+autoSkip==amount<500", "wait 1", true),
+            ("", LATER, true),
+            ("", "complete b user=b decision=approve", false),
+        ] {
+            let mut family = started(&process(b), ASKS);
+            family.caller(&format!(
+                "complete a user=a decision=approve; {between}; complete c user=c decision=reject"
+            ));
+            match stops {
+                true => assert_stops(&mut family, PADDED, "rejected no"),
+                false => assert_eq!(family.state(), "pay"),
+            }
+        }
+    }
+}
+
+#[test]
+fn a_loop_that_asks_other_people_at_one_node_counts_each_of_them() {
+    let process = format!(
+        "start s -> i\neval i do==0 result=n -> k\neval k do==0 result=asked -> a
+        user a users=ann,bob,cy -> m\neval m do==asked+1 result=asked -> a_n
+        eval a_n do==n+(if~decision=\"approve\"~then~1~else~0) result=n -> x
+        xor x -> a [= asked < 3], pay [= n >= 2], no default\n{ENDS}"
+    );
+    let after = |second| {
+        let mut family = started(&process, ASKS);
+        family.caller(&format!(
+            "complete a user=ann decision=approve; complete a user={second} decision=approve; \
+             complete a user=cy decision=reject"
+        ));
+        family
+    };
+    assert_eq!(after("bob").state(), "pay");
+    assert_stops(&mut after("ann"), PADDED, "a");
 }
 
 #[test]

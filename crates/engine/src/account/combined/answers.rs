@@ -278,7 +278,7 @@ fn left_out(
     guards.into_iter().filter(|it| !has_approved_values(ctx, spot.branch, *it)).find(is_passed)
 }
 
-fn is_goal(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+pub(super) fn is_goal(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     let source = ctx.element(visit.element);
     (has_effect(source) && source.extras().pays != Some(false))
         || matches!(&source.kind, ElementKind::EndEvent(end) if !end.rejected)

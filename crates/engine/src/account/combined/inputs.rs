@@ -163,7 +163,7 @@ impl<'a> Inputs<'a> {
     }
 
     /// The values that are written in the conditions and the scripts.
-    pub(super) fn constants(&self, ctx: &Ctx<'a>) -> impl Iterator<Item = &'a Value> {
+    pub(in crate::account) fn constants(&self, ctx: &Ctx<'a>) -> impl Iterator<Item = &'a Value> {
         let formula = |it: &Reading| match &ctx.element(it.spot.visit(ctx.state()).element).kind {
             ElementKind::ServiceTask(task) => match task.as_ref() {
                 ServiceTask::Expression { expression, .. } => Some(expression),
@@ -339,7 +339,7 @@ pub(super) fn before<'c>(ctx: &'c Ctx<'_>, spot: Spot) -> Vec<&'c Visit> {
 }
 
 /// After a jump back, a visit can be newer than those behind it.
-fn spots_before(ctx: &Ctx<'_>, spot: Spot) -> Vec<Spot> {
+pub(super) fn spots_before(ctx: &Ctx<'_>, spot: Spot) -> Vec<Spot> {
     let (state, at) = (ctx.state(), spot.visit(ctx.state()).gave);
     let own = state.way().into_iter().filter(|it| !state.is_of_another_item(it.0, spot.branch));
     let is_before = |it: &Spot| {

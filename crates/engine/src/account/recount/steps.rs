@@ -302,7 +302,7 @@ fn handed_back(
 }
 
 /// A number or a list with what a step has added to another.
-fn with_addition(to: Value, before: &Value, after: &Value) -> Option<Value> {
+pub(in crate::account) fn with_addition(to: Value, before: &Value, after: &Value) -> Option<Value> {
     match (to, before, after) {
         (to @ (Value::Number(_) | Value::Null), Value::Number(before), Value::Number(after)) => {
             let added = after.checked_sub(*before).ok()?;

@@ -1,0 +1,87 @@
+//! Lines may hand a refusal to further people. Only these can overrule it, so a rule that passes them does not.
+
+use std::collections::BTreeSet;
+
+use bpmn::{ElementIndex, ElementKind, FlowIndex};
+
+use super::answers::is_goal;
+use super::inputs::spots_before;
+use super::said::{self, Said};
+use super::unread;
+use crate::account::recount::Retry;
+use crate::account::{Entry, Point, calls, can_approve, can_reach, refusals, tokens, way};
+use crate::back::Spot;
+use crate::ctx::Ctx;
+use crate::event::Automatic;
+use crate::instance::Visit;
+use crate::people;
+
+/// The debt of a task that has passed without asking anybody, if only a refusal has led there, and the flow has come
+/// to what an approval is for.
+pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    if !(state.account().has_refusal() || ctx.model.has_calls()) || !is_passed(ctx, visit) {
+        return None;
+    }
+    let current = way::current(ctx.model.definition(), state, None);
+    let mut earlier = spots_before(ctx, spot).into_iter().filter(|it| current.contains(it));
+    let refused = earlier.find(|it| {
+        refusals::lines_that_read(ctx, *it).is_some_and(|lines| is_unheard(ctx, *it, lines, visit))
+    })?;
+    let [refused, node] = [refused.visit(state), visit].map(|it| &ctx.element(it.element).id);
+    let told = format!("the refusal at {refused} has led to {node}, and nobody was asked there");
+    // `autoSkip` leaves out no task that the flow has gone back to.
+    let asks_then = visit.done.iter().any(|it| it.automatic == Some(Automatic::Skipped));
+    unread(ctx, spot, Vec::new(), told, (!asks_then).then_some(Retry::Impossible))
+}
+
+/// True for a task with rules of approval that has asked nobody.
+fn is_passed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let source = ctx.element(visit.element);
+    matches!(&source.kind, ElementKind::UserTask(it) if it.approval.is_some())
+        && visit.left > 0
+        && visit.decided.is_empty()
+        && matches!(said::by_task(ctx, visit), None | Some(Said::Skipped))
+}
+
+/// True if the lines that have read a refusal have led to a passed task, and to nobody who decides in its place.
+fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let (node, lines) = (refused.visit(state).element, lines.visit(state));
+    let target = |it: &FlowIndex| Point::In(definition.flow(*it).target);
+    let behind = |from: Vec<Point>| -> BTreeSet<ElementIndex> {
+        can_reach(definition, from, Some(node)).into_iter().map(Point::element).collect()
+    };
+    let flows = ctx.element(lines.element).outgoing.iter();
+    let (taken, mut others): (Vec<_>, Vec<_>) =
+        flows.partition(|it| lines.decision.as_ref().is_none_or(|own| own.flows.contains(it)));
+    // An error event has caught it.
+    if lines.decision.is_none() {
+        others = ctx.element(node).outgoing.iter().collect();
+    }
+    let spares = |task: ElementIndex| {
+        let has_way = |flow: &&FlowIndex| can_approve(definition, target(flow), Some(task));
+        way::is_decision(ctx.element(task)) && task != node && others.iter().any(has_way)
+    };
+    let ordinary = behind(others.iter().copied().map(target).collect());
+    let mut appeals = behind(taken.into_iter().map(target).collect());
+    appeals.retain(|it| spares(*it) && (*it == passed.element || !ordinary.contains(it)));
+    let later = way::since(definition, state, lines);
+    let ahead = behind(tokens(state).into_iter().map(|it| it.1).collect());
+    // The initiator appeals, and a plain task before the passed one only prepares that.
+    let has_decided = |it: &&Visit| {
+        appeals.contains(&it.element)
+            && !is_passed(ctx, it)
+            && !people::is_submission(ctx, it.element)
+            && (it.gave > passed.gave || !way::is_plain_task(ctx.element(it.element)))
+    };
+    let is_approved = |it: &&Visit| {
+        calls::leads_to_payment(ctx, it.element)
+            || (is_goal(ctx, it) && ordinary.contains(&it.element))
+    };
+    passed.gave > lines.gave
+        && appeals.contains(&passed.element)
+        && !later.iter().any(has_decided)
+        && appeals.is_disjoint(&ahead)
+        && later.iter().filter(|it| it.gave > passed.gave).any(is_approved)
+}

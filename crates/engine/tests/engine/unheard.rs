@@ -1,0 +1,102 @@
+//! A rule or a timer that passes people overrules no refusal.
+
+use crate::one_account::Family;
+use crate::unread_answers::{ASKS, LATER, assert_stops, started};
+
+const PAY: &str = "job pay pays=true -> e\nend e outcome=paid";
+const UNHEARD: &str = "has led to b, and nobody was asked there";
+
+/// Mia refuses, and that leads to these tasks.
+fn refused(appeal: &str) -> Family {
+    let process = format!(
+        "start s -> a\nuser a who=mia +guarded=amount -> x
+        xor x -> first [= decision = \"reject\"], last default\n{appeal}\n{PAY}"
+    );
+    let mut family = started(&process, ASKS);
+    family.caller("complete a user=mia decision=reject");
+    family
+}
+
+#[test]
+fn a_task_that_asks_nobody_overrules_no_refusal() {
+    for rules in
+        ["who=ines +onSelf=skip", "who==deputy +onEmpty=pass", "who=cfo +autoSkip==amount<500"]
+    {
+        let appeal = |first, last| format!("{first} -> b\nuser b {rules} -> last\n{last} -> pay");
+        let family = refused(&appeal("task first", "task last"));
+        assert!(family.state().contains(UNHEARD), "{rules}: {}", family.state());
+
+        for (first, who) in [("assignee=$INITIATOR", "ines"), ("assignee=sam", "sam")] {
+            let first = format!("user first {first}");
+            let mut family =
+                refused(&format!("{first} -> b\nuser b {rules} -> last\nuser last who=fin -> pay"));
+            family.caller(&format!("complete first user={who}; complete last user=fin"));
+            assert!(family.state().contains(UNHEARD), "{first}, {rules}: {}", family.state());
+            let incident = family.incident();
+            family.caller(&format!("mend #{incident} user=root groups=admin reason=so skip"));
+            assert_eq!(family.state(), "pay");
+        }
+    }
+}
+
+#[test]
+fn whoever_was_skipped_for_the_amount_can_be_asked() {
+    let mut family =
+        refused("task first -> b\nuser b who=cfo +autoSkip==amount<500 -> last\ntask last -> pay");
+    assert_stops(&mut family, UNHEARD, "b");
+    family.caller("complete b user=cfo");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn one_who_hears_the_appeal_is_enough() {
+    let passed = "who=ines +onSelf=skip";
+    for (first, second, node) in [("who=cfo", passed, "first"), (passed, "who=cfo", "b")] {
+        let mut family = refused(&format!(
+            "user first {first} -> m\njob m -> b\nuser b {second} -> last\ntask last -> pay"
+        ));
+        let (decides, mails) = (format!("complete {node} user=cfo"), "activate m; complete-job m");
+        match node {
+            "first" => family.caller(&format!("{decides}; {mails}")),
+            _ => family.caller(&format!("{mails}; {decides}")),
+        };
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+#[test]
+fn a_rejected_call_is_not_overruled_that_way_either() {
+    let process = format!(
+        "start s -> c\nCALL\nflow c -> x
+        xor x -> b [= calledOutcomeClass = \"rejected\"], pay default
+        user b who=ines +onSelf=skip -> pay\n{PAY}"
+    );
+    let mut family = Family::start(&process, ASKS);
+    family.members[0].may_stop = true;
+    family.child("complete a user=tom decision=reject");
+    assert!(family.state().contains(UNHEARD), "{}", family.state());
+}
+
+#[test]
+fn a_timer_pays_nothing_that_the_votes_so_far_are_against() {
+    let process = format!(
+        "start s -> v\nuser v who=a,b,c,d,f +mode=vote +passAt=3 -> w
+        boundary t on=v duration=PT1H -> w\ntimer w duration=PT1H -> pay\n{PAY}"
+    );
+    for (words, stops) in [
+        ("reject", true),
+        ("approve reject", true),
+        ("approve reject approve", false),
+        ("approve", false),
+    ] {
+        let mut family = started(&process, ASKS);
+        for (user, word) in ["a", "b", "c"].into_iter().zip(words.split(' ')) {
+            family.caller(&format!("complete v user={user} decision={word}"));
+        }
+        family.caller(&format!("{LATER}; {LATER}"));
+        match stops {
+            true => assert_stops(&mut family, "v lacks the approval", "v"),
+            false => assert_eq!(family.state(), "pay", "{words}"),
+        }
+    }
+}
