@@ -4,23 +4,23 @@
 //! is to be asked again: the event did not wait for them anew.
 
 pub(crate) mod left_behind;
+mod open_votes;
 mod other_way;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{Element, ElementIndex, ElementKind, Mode, Throw, Timer, Trigger};
+use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 
 use super::way::is_decision;
 use super::words::{is_approval, is_yes};
 use super::{
     Entry, Point, called, calls, choices, derived, has_effect, pays, refusals, waivers, way,
 };
-use crate::approval::lost_refusals;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::element::event_sub_process;
-use crate::event::{DebtKind, Done, UndoneBy};
+use crate::event::{DebtKind, Done};
 use crate::instance::{Instance, Visit};
 use crate::key::LocalId;
 
@@ -195,7 +195,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         let is_meanwhile = |at: u64| (began..=it.at).contains(&at);
         last.is_some_and(|last| refusals::is_refused(ctx, last) && is_meanwhile(last.gave))
             || is_owed_in_call(ctx, it, *node, is_paid)
-            || (last.is_none_or(|it| it.gave < began) && is_mostly_against(ctx, *node, it.at))
+            || open_votes::has_reject(ctx, *node, it.at)
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at)
                     && last.is_none_or(|last| last.number < visit)
@@ -213,18 +213,6 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     let mut ahead = ahead(ctx, it);
     ahead.extend(it.element.filter(|node| is_owed_in_call(ctx, it, *node, is_paid)));
     ahead.into_iter().filter(decides).filter(is_owed).filter(still_counts).collect()
-}
-
-/// True if somebody had refused in the last vote at a node before a revision, and no more people had approved.
-fn is_mostly_against(ctx: &Ctx<'_>, node: ElementIndex, until: u64) -> bool {
-    let Some(opening) = ctx.state().account().opening(node) else { return false };
-    let votes = ctx.state().decisions().iter().filter(|it| {
-        it.element == node
-            && (opening.at..=until).contains(&it.revision)
-            && it.undone.as_ref().is_none_or(|it| it.operation == UndoneBy::Cancelled)
-    });
-    let (against, others): (Vec<_>, Vec<_>) = votes.partition(|it| lost_refusals::refuses(it));
-    against.len() >= others.len().max(1) && matches!(rules_of(ctx, node).mode, Mode::Vote { .. })
 }
 
 fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {

@@ -5,14 +5,17 @@
 //! lines are outdated by the same changes, but only if they would come out differently.
 
 mod comparison;
+mod guarded;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{Approval, ElementIndex, ElementKind, FieldAccess, ServiceTask};
+use bpmn::{Approval, ElementIndex, ElementKind, FieldAccess, OnSelf, ServiceTask};
 use expr::Value;
 
 pub(crate) use self::comparison::{Changed, changed};
+pub(crate) use self::guarded::guards;
+pub(super) use self::guarded::{guards_source_of, is_entered_for_initiator};
 use super::words::{EVERY, is_approval};
 use super::{
     Entry, LateChange, Point, called, calls, can_approve, choices, copies, derived, handed_in,
@@ -27,74 +30,10 @@ use crate::data::evaluate;
 use crate::element::{self, io_mapping};
 use crate::event::{Automatic, DebtKind};
 
-use crate::instance::{
-    ActivityState, Holder, Instance, Measure, Opening, Place, Transition, Visit,
-};
+use crate::instance::{ActivityState, Instance, Measure, Opening, Place, Transition, Visit};
 use crate::key::LocalId;
-use crate::model::{self, Model};
+use crate::model::Model;
 use crate::people;
-use crate::rights::reserved::{has_own_form, reserved};
-
-/// True if a node guards a variable.
-pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
-    let is_of_start = || {
-        if is_field_of_start(ctx.model, name) {
-            return true;
-        }
-        // A start may give the variable of a decision its first value.
-        if ctx.model.verdicts().contains(name) {
-            return false;
-        }
-        // The form of another engine says nothing about the start. Beside one's own, a start may bring more.
-        if has_own_form(ctx.model) && !is_beside_form(ctx, name) {
-            return false;
-        }
-        // A local variable of the same name says nothing about that of the process.
-        let is_local = ctx.state().variable_in(Instance::ROOT_REGION, name).is_none();
-        let changes = ctx.state().account().changes_since(0);
-        let mut changes =
-            changes.filter(|it| is_local || it.holder == Holder::Region(Instance::ROOT_REGION));
-        let first = changes.find_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?)));
-        first.is_none_or(|(it, (_, then))| {
-            then.is_some() || it.writer.as_ref().is_some_and(|it| it.is_submit)
-        })
-    };
-    // What the initiator enters in a task before the node, such as a draft, is her request too.
-    let is_of_initiator = || {
-        let until = ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at);
-        let mut names = locals::mapped_out_to(ctx.model, name).into_iter();
-        names.any(|it| is_entered_for_initiator(ctx, it, until))
-    };
-    let guarded = &rules_of(ctx, node).guarded;
-    guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_initiator())))
-        || locals::is_guarded_as_local(ctx, node, name)
-}
-
-/// True for a variable of the process that a start could have brought, although it is no field.
-fn is_beside_form(ctx: &Ctx<'_>, name: &str) -> bool {
-    let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
-    ctx.state().variable_in(Instance::ROOT_REGION, name).is_some()
-        && reserved(ctx.model, name).is_none()
-        && ctx.model.field(name).is_none_or(|it| it.is_foreign)
-        && results.all(|it| it != name)
-}
-
-/// True if a task of the initiator has asked for a variable or has sent it before a revision, here or in a called
-/// instance.
-pub(super) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, until: u64) -> bool {
-    let asks = |node| rules_of(ctx, node).fields.named.get(name).is_some_and(|it| it.may_write());
-    let is_here = ctx.state().account().request().is_some_and(|it| {
-        it.sent.get(name).is_some_and(|at| *at < until)
-            || it.tasks.iter().any(|(node, at)| *at < until && asks(*node))
-    });
-    is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
-}
-
-/// True if a node guards a variable, or a field that it is calculated from.
-pub(super) fn guards_source_of(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
-    let sources = || ctx.model.entered_behind(&BTreeSet::from([name.to_owned()]));
-    guards(ctx, node, name) || sources().iter().any(|it| guards(ctx, node, it))
-}
 
 /// True if the people of a node saw a variable, if only as an empty field of the start or of their task.
 pub(crate) fn saw(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
@@ -141,7 +80,30 @@ pub(crate) fn of_choice(
     was_skipped: bool,
 ) -> Vec<Arc<str>> {
     let counts = |it: &Changed| it.is_by_submit || guards_source_of(ctx, node, &it.name);
-    of_choice_among(ctx, branch, node, since, was_skipped, &counts)
+    let mut names = of_choice_among(ctx, branch, node, since, was_skipped, &counts);
+    // The place of the initiator counts as approved only for her own values.
+    if !was_skipped && rules_of(ctx, node).on_self == OnSelf::Skip {
+        let changed = by_others(ctx, branch, node, since);
+        if !changed.is_empty() && people::initiator_rule::would_skip(ctx, branch, node) {
+            names.extend(changed);
+        }
+    }
+    names
+}
+
+/// The variables that a node guards, and that a person other than the initiator has changed since a revision. What a
+/// call hands back counts if it replaces a value.
+pub(crate) fn by_others(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    since: u64,
+) -> Vec<Arc<str>> {
+    let changed = changed(ctx.state(), branch, since, since).into_iter();
+    changed
+        .filter(|it| it.is_by_others(ctx) && guards(ctx, node, &it.name))
+        .map(|it| it.name)
+        .collect()
 }
 
 /// The same for the changes that count.

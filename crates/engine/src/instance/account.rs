@@ -183,10 +183,16 @@ impl Account {
         self.seldom.as_ref()?.broken_off.get(&(visit.element, visit.number)).copied()
     }
 
-    /// The newest instance of a call that was broken off, also if its visit is undone.
-    pub(crate) fn last_broken_off(&self, call: ElementIndex) -> Option<(u32, Key)> {
-        let mut all = self.seldom.as_ref()?.broken_off.range((call, 0)..=(call, u32::MAX));
-        all.next_back().map(|((_, visit), it)| (*visit, it.child))
+    /// The instances of a call that were broken off, each with the number of its visit, also if that is undone.
+    pub(crate) fn all_broken_off(
+        &self,
+        call: ElementIndex,
+    ) -> impl DoubleEndedIterator<Item = (u32, Key)> {
+        let all = self
+            .seldom
+            .iter()
+            .flat_map(move |it| it.broken_off.range((call, 0)..=(call, u32::MAX)));
+        all.map(|((_, visit), it)| (*visit, it.child))
     }
 
     /// When the flow went back to the node of a visit, if that is how the visit began.

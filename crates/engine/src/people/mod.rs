@@ -7,7 +7,7 @@
 
 mod nobody_left;
 mod last_round;
-mod initiator_rule;
+pub(crate) mod initiator_rule;
 mod earlier_work;
 mod repeated;
 mod said_since;

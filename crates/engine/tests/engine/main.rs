@@ -74,6 +74,7 @@ mod borrowed_answers;
 mod scripts_as_lines;
 mod appeals;
 mod unheard;
+mod her_request;
 mod cards;
 mod probes;
 mod receivers;

@@ -176,6 +176,31 @@ fn no_count_outvotes_a_refusal_with_a_task_that_nobody_has_answered() {
 }
 
 #[test]
+fn a_count_rests_on_the_answers_that_its_steps_read() {
+    let adds =
+        |id, node, next| format!("eval {id} do==n+(if~{node}Ok~then~1~else~0) result=n -> {next}");
+    for (second, words, stops) in
+        [("b", "approve approve reject", false), ("a", "approve reject reject", true)]
+    {
+        let process = format!(
+            "start s -> i\neval i do==0 result=n -> a\n{}\nflow a -> b\nflow b -> c\nflow c -> d
+            user d who=d +autoSkip==amount<500 -> n1\n{}\n{}\n{}\n{}
+            xor x -> pay [= n >= 2], no default\n{ENDS}",
+            ["a", "b", "c"].map(bound).join("\n"),
+            adds("n1", "a", "n2"),
+            adds("n2", second, "n3"),
+            adds("n3", if stops { "b" } else { "c" }, "n4"),
+            adds("n4", "c", "x")
+        );
+        let mut family = started(&process, ASKS);
+        for (node, word) in ["a", "b", "c"].into_iter().zip(words.split(' ')) {
+            family.caller(&format!("complete {node} user={node} decision={word}"));
+        }
+        assert!(family.state().contains(if stops { PADDED } else { "pay" }), "{}", family.state());
+    }
+}
+
+#[test]
 fn a_loop_that_asks_other_people_at_one_node_counts_each_of_them() {
     let process = format!(
         "start s -> i\neval i do==0 result=n -> k\neval k do==0 result=asked -> a
@@ -192,7 +217,7 @@ fn a_loop_that_asks_other_people_at_one_node_counts_each_of_them() {
         family
     };
     assert_eq!(after("bob").state(), "pay");
-    assert_stops(&mut after("ann"), PADDED, "a");
+    assert_stops(&mut after("ann"), PADDED, "rejected no");
 }
 
 #[test]

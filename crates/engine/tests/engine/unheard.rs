@@ -78,7 +78,7 @@ fn a_rejected_call_is_not_overruled_that_way_either() {
 }
 
 #[test]
-fn a_timer_pays_nothing_that_the_votes_so_far_are_against() {
+fn a_timer_outvotes_no_reject_in_an_unfinished_vote() {
     let process = format!(
         "start s -> v\nuser v who=a,b,c,d,f +mode=vote +passAt=3 -> w
         boundary t on=v duration=PT1H -> w\ntimer w duration=PT1H -> pay\n{PAY}"
@@ -86,8 +86,8 @@ fn a_timer_pays_nothing_that_the_votes_so_far_are_against() {
     for (words, stops) in [
         ("reject", true),
         ("approve reject", true),
-        ("approve reject approve", false),
-        ("approve", false),
+        ("approve reject approve", true),
+        ("approve approve", false),
     ] {
         let mut family = started(&process, ASKS);
         for (user, word) in ["a", "b", "c"].into_iter().zip(words.split(' ')) {
@@ -99,4 +99,44 @@ fn a_timer_pays_nothing_that_the_votes_so_far_are_against() {
             false => assert_eq!(family.state(), "pay", "{words}"),
         }
     }
+}
+
+#[test]
+fn a_reject_outlasts_the_vote_or_the_call_that_a_timer_has_ended() {
+    let vote = "user v who=a,b,c +mode=vote +passAt=2";
+    let called = format!("start s -> v\n{vote} -> e\nend e");
+    for (node, drawn) in [("v", vote), ("c", "call c of=child")] {
+        let process = format!(
+            "start s -> {node}\n{drawn} -> pay\nboundary t on={node} duration=PT1H -> pay\n{PAY}"
+        );
+        let mut family = started(&process, &called);
+        family.child("complete v user=a decision=reject");
+        for _ in 0..2 {
+            family.caller(LATER);
+            assert_stops(&mut family, &format!("{node} lacks the approval"), node);
+        }
+        family.child("complete v user=b; complete v user=c");
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+#[test]
+fn a_refusal_goes_on_to_its_end_or_its_refund() {
+    let notice = "task first -> b\nuser b who=cfo +autoSkip==amount<500";
+    let shared = "job last -> y\nxor y -> no [= decisions.a = \"reject\"], pay default";
+    let mut family = refused(&format!("{notice} -> last\n{shared}\nend no outcome=no rejected"));
+    family.caller("activate last; complete-job last");
+    assert_eq!(family.state(), "rejected no");
+
+    let refund = "job refund pays=true -> back\nend back outcome=refunded\ntask last -> pay";
+    assert_eq!(refused(&format!("{notice} -> refund\n{refund}")).state(), "refund");
+}
+
+#[test]
+fn a_plain_task_hears_an_appeal_if_it_sends_a_word() {
+    let mut family = refused(
+        "user first assignee=cfo -> b\nuser b who=ceo +autoSkip==amount<500 -> last\ntask last -> pay",
+    );
+    family.caller("complete first user=cfo decision=approve");
+    assert_eq!(family.state(), "pay");
 }

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind, FlowIndex};
+use bpmn::{Element, ElementIndex, ElementKind, FlowIndex};
 
 use super::answers::is_goal;
 use super::inputs::spots_before;
 use super::said::{self, Said};
 use super::unread;
 use crate::account::recount::Retry;
-use crate::account::{Entry, Point, calls, can_approve, can_reach, refusals, tokens, way};
-use crate::back::Spot;
+use crate::account::{Entry, Point, called, calls, can_approve, can_reach, refusals, tokens, way};
+use crate::approval::verdict;
+use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::event::Automatic;
 use crate::instance::Visit;
@@ -31,17 +32,34 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let [refused, node] = [refused.visit(state), visit].map(|it| &ctx.element(it.element).id);
     let told = format!("the refusal at {refused} has led to {node}, and nobody was asked there");
     // `autoSkip` leaves out no task that the flow has gone back to.
-    let asks_then = visit.done.iter().any(|it| it.automatic == Some(Automatic::Skipped));
+    let asks_then = visit.done.iter().any(|it| it.automatic == Some(Automatic::Skipped))
+        && back::way_back_to(state, spot) == Some(spot);
     unread(ctx, spot, Vec::new(), told, (!asks_then).then_some(Retry::Impossible))
 }
 
-/// True for a task with rules of approval that has asked nobody.
+/// True for a task that has asked nobody, or a call with only such tasks.
 fn is_passed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let has_only_such = |there: &Ctx<'_>| {
+        let mut tasks = said::standing(there);
+        tasks.retain(|it| way::is_decision(there.element(it.element)));
+        !tasks.is_empty() && tasks.iter().all(|it| is_passed(there, it))
+    };
     let source = ctx.element(visit.element);
-    matches!(&source.kind, ElementKind::UserTask(it) if it.approval.is_some())
+    if let Some(child) = visit.called.last() {
+        return called::inside(ctx, *child, has_only_such) == Some(true);
+    }
+    let runs = || ctx.state().visits_in(Vec::from_iter(visit.region));
+    let has_no_run =
+        || source.extras().repeat.is_some() && visit.done.is_none() && runs().is_empty();
+    matches!(source.kind, ElementKind::UserTask(_))
         && visit.left > 0
         && visit.decided.is_empty()
-        && matches!(said::by_task(ctx, visit), None | Some(Said::Skipped))
+        && (matches!(said::by_task(ctx, visit), None | Some(Said::Skipped)) || has_no_run())
+}
+
+/// True for a task that the file does not mark as one at which people approve.
+fn is_plain(element: &Element) -> bool {
+    way::is_plain_task(element) && verdict::name(element).is_none()
 }
 
 /// True if the lines that have read a refusal have led to a passed task, and to nobody who decides in its place.
@@ -68,16 +86,31 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
     appeals.retain(|it| spares(*it) && (*it == passed.element || !ordinary.contains(it)));
     let later = way::since(definition, state, lines);
     let ahead = behind(tokens(state).into_iter().map(|it| it.1).collect());
-    // The initiator appeals, and a plain task before the passed one only prepares that.
+    // The initiator appeals, and a task without a word before the passed one only prepares that.
     let has_decided = |it: &&Visit| {
+        let has_word = it.decided.iter().any(|it| it.decision.is_some());
         appeals.contains(&it.element)
             && !is_passed(ctx, it)
             && !people::is_submission(ctx, it.element)
-            && (it.gave > passed.gave || !way::is_plain_task(ctx.element(it.element)))
+            && (it.gave > passed.gave || has_word || !is_plain(ctx.element(it.element)))
     };
-    let is_approved = |it: &&Visit| {
-        calls::leads_to_payment(ctx, it.element)
-            || (is_goal(ctx, it) && ordinary.contains(&it.element))
+    let is_for_want_of_people = passed
+        .done
+        .iter()
+        .any(|it| matches!(it.automatic, Some(Automatic::Initiator | Automatic::Nobody)));
+    let may_refuse = |at: ElementIndex| {
+        let mut ahead = behind(vec![Point::In(at)]).into_iter().map(|it| &ctx.element(it).kind);
+        ahead.any(|it| matches!(it, ElementKind::EndEvent(end) if end.rejected))
+    };
+    // A payment that only the refusal leads to may be a refund.
+    let is_approved = |it: &&Visit| match calls::leads_to_payment(ctx, it.element) {
+        true => ordinary.contains(&it.element) || is_for_want_of_people,
+        false => {
+            is_goal(ctx, it)
+                && ordinary.contains(&it.element)
+                && !may_refuse(it.element)
+                && !is_plain(ctx.element(passed.element))
+        }
     };
     passed.gave > lines.gave
         && appeals.contains(&passed.element)

@@ -142,8 +142,11 @@ fn calls(ctx: &Ctx<'_>) -> Vec<(Key, Call)> {
                 .then(|| (child, call(spot.branch, visit.element, visit.gave, is_broken_off)))
         }));
     for (element, at) in state.account().passed_over() {
-        let last =
-            state.account().last_broken_off(element).filter(|it| it.0 == state.visits(element));
+        let last = state
+            .account()
+            .all_broken_off(element)
+            .next_back()
+            .filter(|it| it.0 == state.visits(element));
         let child = last.map(|it| it.1).filter(|child| found.iter().all(|it| it.0 != *child));
         found.extend(child.map(|it| (it, call(Instance::ROOT_BRANCH, element, at, true))));
     }

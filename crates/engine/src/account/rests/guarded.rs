@@ -1,0 +1,88 @@
+//! Which variables a node guards. `*` stands for what the initiator has entered.
+
+use std::collections::BTreeSet;
+
+use bpmn::ElementIndex;
+
+use super::is_field_of_start;
+use crate::account::words::{EVERY, is_approval};
+use crate::account::{Point, called, can_approve, can_reach, locals};
+use crate::back::rules_of;
+use crate::ctx::Ctx;
+use crate::instance::{Holder, Instance};
+use crate::model;
+use crate::rights::reserved::{has_own_form, reserved};
+
+/// True if a node guards a variable.
+pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let is_of_start = || {
+        if is_field_of_start(ctx.model, name) {
+            return true;
+        }
+        // A start may give the variable of a decision its first value.
+        if ctx.model.verdicts().contains(name) {
+            return false;
+        }
+        // The form of another engine says nothing about the start. Beside one's own, a start may bring more.
+        if has_own_form(ctx.model) && !is_beside_form(ctx, name) {
+            return false;
+        }
+        // A local variable of the same name says nothing about that of the process.
+        let is_local = ctx.state().variable_in(Instance::ROOT_REGION, name).is_none();
+        let changes = ctx.state().account().changes_since(0);
+        let mut changes =
+            changes.filter(|it| is_local || it.holder == Holder::Region(Instance::ROOT_REGION));
+        let first = changes.find_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?)));
+        first.is_none_or(|(it, (_, then))| {
+            then.is_some() || it.writer.as_ref().is_some_and(|it| it.is_submit)
+        })
+    };
+    // What the initiator enters in a task before the node, such as a draft, is her request too.
+    let is_of_initiator = || {
+        let until = ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at);
+        let mut names = locals::mapped_out_to(ctx.model, name).into_iter();
+        names.any(|it| is_entered_for_initiator(ctx, it, until))
+    };
+    let guarded = &rules_of(ctx, node).guarded;
+    guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_initiator())))
+        || locals::is_guarded_as_local(ctx, node, name)
+}
+
+/// True for a variable of the process that a start could have brought, although it is no field.
+fn is_beside_form(ctx: &Ctx<'_>, name: &str) -> bool {
+    let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
+    ctx.state().variable_in(Instance::ROOT_REGION, name).is_some()
+        && reserved(ctx.model, name).is_none()
+        && ctx.model.field(name).is_none_or(|it| it.is_foreign)
+        && results.all(|it| it != name)
+}
+
+/// True if a task of the initiator has asked for a variable or has sent it before a revision, here or in a called
+/// instance.
+pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, until: u64) -> bool {
+    let asks = |node| rules_of(ctx, node).fields.named.get(name).is_some_and(|it| it.may_write());
+    let is_here = ctx.state().account().request().is_some_and(|it| {
+        it.sent.get(name).is_some_and(|at| *at < until || is_rework(ctx, *at))
+            || it.tasks.iter().any(|(node, at)| *at < until && asks(*node))
+    });
+    is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
+}
+
+/// True if the initiator has sent something at a revision in a task that a refusal has led to, and from which the flow
+/// goes back.
+fn is_rework(ctx: &Ctx<'_>, at: u64) -> bool {
+    let mut earlier = ctx.state().decisions().iter().rev().skip_while(|it| it.revision > at);
+    let Some(own) = earlier.next() else { return false };
+    let definition = ctx.model.definition();
+    let ahead = || can_reach(definition, [Point::Out(own.element)], None);
+    earlier.filter(|it| !is_approval(it.decision.as_deref())).any(|refusal| {
+        ahead().contains(&Point::In(refusal.element))
+            && can_approve(definition, Point::Out(refusal.element), Some(own.element))
+    })
+}
+
+/// True if a node guards a variable, or a field that it is calculated from.
+pub(in crate::account) fn guards_source_of(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let sources = || ctx.model.entered_behind(&BTreeSet::from([name.to_owned()]));
+    guards(ctx, node, name) || sources().iter().any(|it| guards(ctx, node, it))
+}
