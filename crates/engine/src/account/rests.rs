@@ -6,11 +6,12 @@
 
 mod comparison;
 mod guarded;
+pub(crate) mod her_values;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{Approval, ElementIndex, ElementKind, FieldAccess, OnSelf, ServiceTask};
+use bpmn::{Approval, ElementIndex, ElementKind, FieldAccess, ServiceTask};
 use expr::Value;
 
 pub(crate) use self::comparison::{Changed, changed};
@@ -81,29 +82,10 @@ pub(crate) fn of_choice(
 ) -> Vec<Arc<str>> {
     let counts = |it: &Changed| it.is_by_submit || guards_source_of(ctx, node, &it.name);
     let mut names = of_choice_among(ctx, branch, node, since, was_skipped, &counts);
-    // The place of the initiator counts as approved only for her own values.
-    if !was_skipped && rules_of(ctx, node).on_self == OnSelf::Skip {
-        let changed = by_others(ctx, branch, node, since);
-        if !changed.is_empty() && people::initiator_rule::would_skip(ctx, branch, node) {
-            names.extend(changed);
-        }
+    if !was_skipped {
+        names.extend(her_values::outdated_by(ctx, branch, node, since));
     }
     names
-}
-
-/// The variables that a node guards, and that a person other than the initiator has changed since a revision. What a
-/// call hands back counts if it replaces a value.
-pub(crate) fn by_others(
-    ctx: &Ctx<'_>,
-    branch: LocalId,
-    node: ElementIndex,
-    since: u64,
-) -> Vec<Arc<str>> {
-    let changed = changed(ctx.state(), branch, since, since).into_iter();
-    changed
-        .filter(|it| it.is_by_others(ctx) && guards(ctx, node, &it.name))
-        .map(|it| it.name)
-        .collect()
 }
 
 /// The same for the changes that count.

@@ -14,7 +14,7 @@ use super::own_lines::{behind, is_part_of, leads_on};
 use super::telling::asks_more;
 use super::trail::is_result;
 use super::way::{is_decision, reach_until};
-use super::{Point, calls};
+use super::{Point, calls, choices};
 use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
@@ -61,7 +61,7 @@ pub(super) fn has_fallen_through(
     let Some(tries) = sources.tries(ctx, spot.branch, &choice.inputs) else {
         return asking.is_empty();
     };
-    let payments = payments_at_once(ctx, &choice.flows);
+    let payments = payments_at_once(ctx, visit.element, &choice.flows);
     let is_shared = |flows: &Vec<FlowIndex>| {
         let (same, more): (Vec<_>, Vec<_>) = flows.iter().partition(|it| choice.flows.contains(it));
         (same == choice.flows && (more.is_empty() || is_part_of(ctx, &same, &more, node)))
@@ -139,11 +139,25 @@ pub(super) fn of_word(
     )
 }
 
-/// The payments that some lines can lead to before anybody else decides.
-fn payments_at_once(ctx: &Ctx<'_>, flows: &[FlowIndex]) -> BTreeSet<ElementIndex> {
+/// The payments that some lines of a gateway can lead to before anybody else decides, or a count does to which its other
+/// lines add.
+fn payments_at_once(
+    ctx: &Ctx<'_>,
+    gateway: ElementIndex,
+    flows: &[FlowIndex],
+) -> BTreeSet<ElementIndex> {
     let (definition, pays) = (ctx.model.definition(), |it| calls::leads_to_payment(ctx, it));
     let first = flows.iter().map(|it| Point::In(definition.flow(*it).target));
-    let decides = |at: Point| is_decision(ctx.element(at.element())) && !pays(at.element());
+    let others = ctx.element(gateway).outgoing.iter().filter(|it| !flows.contains(it));
+    let steps = Vec::from_iter(others.map(|it| definition.flow(*it).target));
+    let is_count =
+        |name: &Arc<str>| ctx.model.building_on(name).iter().any(|it| steps.contains(&it.0));
+    let decides = |at: Point| {
+        let mut read = choices::read_at(ctx, at.element()).peekable();
+        let is_gateway = matches!(ctx.element(at.element()).kind, ElementKind::ExclusiveGateway);
+        (is_decision(ctx.element(at.element())) && !pays(at.element()))
+            || (is_gateway && read.peek().is_some() && read.all(is_count))
+    };
     reach_until(definition, first, decides)
         .into_iter()
         .map(Point::element)

@@ -5,12 +5,10 @@ use bpmn::{Approval, ElementIndex, Mode, OnSelf, ParticipantPart, Threshold};
 use super::gaps::{Gap, GapKind};
 use super::named_people::{self, Named};
 use super::{CantFind, Desk, UnitSpec, leaders, one_unit_each, reasons};
-use crate::account::rests;
-use crate::approval::is_approval;
+use crate::account::rests::her_values;
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::{Automatic, IncidentCode};
-use crate::instance::Transition;
 use crate::key::LocalId;
 
 /// A ratio of 1, in hundredths of a percent.
@@ -40,9 +38,10 @@ pub(super) fn apply(
     let Some(at) = named.units.iter().position(is_own) else { return Ok(named) };
     let (own, is_skipped) = (named.units[at].clone(), rules.on_self == OnSelf::Skip);
     let mut is_lost = named.left_to_initiator.contains(&own.part);
+    let has_values_of_others = || her_values::has_others(desk.ctx, desk.branch, desk.element);
     let instead = if is_skipped && (is_lost || would_decide_for_others(rules, &named, &own)) {
         Vec::new()
-    } else if !is_skipped || desk.needs_signature() || has_values_of_others(desk) {
+    } else if !is_skipped || desk.needs_signature() || has_values_of_others() {
         let superior = leaders::instead_of(desk, rules, initiator);
         is_lost =
             superior.users.is_empty() && (is_lost || superior.gaps.iter().any(Gap::forbids_pass));
@@ -78,18 +77,6 @@ pub(crate) fn would_skip(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
         let own = named.units.iter().find(|it| initiator.is_some() && it.person() == initiator);
         own.is_some_and(|own| !would_decide_for_others(rules, &named, own))
     })
-}
-
-/// True if somebody else has changed what the node guards since the initiator last agreed to her request.
-fn has_values_of_others(desk: &Desk<'_, '_>) -> bool {
-    let (ctx, state) = (desk.ctx, desk.ctx.state());
-    let agrees = |it: &&Transition| {
-        state.initiator() == Some(&it.operator)
-            && it.undone.is_none()
-            && is_approval(it.decision.as_deref())
-    };
-    let since = state.decisions().iter().rfind(agrees).map_or(0, |it| it.revision);
-    !rests::by_others(ctx, desk.branch, desk.element, since).is_empty()
 }
 
 /// True for a unit of groups in which the directory has nobody but this person.

@@ -7,7 +7,7 @@
 
 mod nobody_left;
 mod last_round;
-pub(crate) mod initiator_rule;
+mod initiator_rule;
 mod earlier_work;
 mod repeated;
 mod said_since;
@@ -23,6 +23,7 @@ pub(crate) mod reasons;
 pub(crate) mod today;
 
 pub(crate) use earlier_work::is_submission;
+pub(crate) use initiator_rule::would_skip;
 pub(crate) use last_round::{mean_more_than, mean_others_than};
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! What belongs to the request of the initiator: `onSelf="skip"` speaks for no more, and `guarded="*"` for no less.
+//! `onSelf="skip"` speaks only for the values to which the initiator has agreed.
 
 use crate::one_account::Family;
 use crate::unread_answers::ASKS;
@@ -27,7 +27,7 @@ fn her_manager_decides_about_a_value_that_another_person_has_changed() {
         family.caller("complete b user=bob $amount=9000");
         assert_eq!(family.state(), "a");
         assert!(family.caller("complete a user=ines").starts_with('!'));
-        family.caller("complete a user=boss");
+        family.caller("complete a user=boss $amount=500");
         assert_eq!(family.state(), "pay");
     }
 }
@@ -57,18 +57,39 @@ fn a_value_to_which_she_has_agreed_is_hers() {
 }
 
 #[test]
-fn a_star_guards_what_she_first_enters_in_a_rework() {
-    let process = "start s -> a\nuser a who=boss +guarded=* -> b\nuser b who=bob -> x
-        xor x -> fix [= decision = \"reject\"], last default\nuser fix assignee=$INITIATOR -> b
-        user last assignee=$INITIATOR -> pay";
-    let refused = "complete a user=boss; complete b user=bob decision=reject";
-    let mut family = started(process);
-    family.caller(&format!("{refused}; complete fix user=ines $extra=900"));
-    assert_eq!(family.state(), "a");
+fn it_does_not_matter_how_the_change_of_another_person_has_come() {
+    let twice = "eval t do==amount*2 result=total";
+    let hidden = "user c assignee=$INITIATOR field=amount:hidden";
+    let change = "complete b user=bob $amount=9000";
+    for (way, guarded, acts) in [
+        (format!("b\nuser b who=bob -> t\n{twice} -> a"), "total", change.to_owned()),
+        ("b\nuser b who=bob -> t\neval t do==amount+1 result=amount -> a".into(), "amount", change.into()),
+        (format!("b\nuser b who=bob -> c\n{hidden} -> a"), "amount", format!("{change}; complete c user=ines")),
+        (
+            "b\nuser b who=bob -> c\nuser c who=cy -> a".into(),
+            "amount",
+            "complete b user=bob; return c user=cy to=b $amount=9000; complete b user=bob; complete c user=cy".into(),
+        ),
+    ] {
+        let mut family = started(&format!("start s -> {way}\n{} -> pay", OWN.replace("amount", guarded)));
+        family.caller(&acts);
+        assert_eq!(family.state(), "a", "{way}");
+        family.caller("complete a user=boss");
+        assert_eq!(family.state(), "pay", "{way}");
+    }
+}
 
-    let mut family = started(process);
-    family.caller(&format!(
-        "{refused}; complete fix user=ines; complete b user=bob; complete last user=ines $receipt=7"
-    ));
-    assert_eq!(family.state(), "pay");
+#[test]
+fn in_a_call_it_counts_who_has_changed_it() {
+    let caller = format!("start s -> c\nCALL\nflow c -> a\n{OWN} -> pay\n{PAY}");
+    for (step, act, wanted) in [
+        ("user b who=bob", "complete b user=bob", "a"),
+        ("user b assignee=$INITIATOR", "complete b user=ines", "pay"),
+        ("job b", "activate b; complete-job b", "pay"),
+    ] {
+        let mut family = Family::start(&caller, &format!("start s -> b\n{step} -> e\nend e"));
+        family.caller("person boss; person ines leader=boss");
+        family.child(&format!("{act} $amount=900"));
+        assert_eq!(family.state(), wanted, "{step}");
+    }
 }

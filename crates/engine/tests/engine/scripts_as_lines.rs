@@ -116,6 +116,34 @@ fn branches_count_their_votes_in_any_order() {
 }
 
 #[test]
+fn a_gateway_can_lead_a_reject_past_the_count() {
+    let vote = |(node, next)| {
+        format!(
+            "user {node} who={node} -> {node}_x
+            xor {node}_x -> {node}_n [= decision = \"approve\"], {next} default
+            eval {node}_n do==n+1 result=n -> {next}"
+        )
+    };
+    let votes = [("a", "b"), ("b", "c"), ("c", "x")].map(vote).join("\n");
+    for (lines, words, wanted) in [
+        ("n >= 2", "reject approve approve", "pay"),
+        ("n >= 2", "approve approve reject", "pay"),
+        ("n >= 2", "approve reject reject", "rejected no"),
+        ("amount < 500 or n >= 2", "approve reject reject", "rejected c"),
+    ] {
+        let process = format!(
+            "start s -> i\neval i do==0 result=n -> a\n{votes}
+            xor x -> pay [= {lines}], no default\n{ENDS}"
+        );
+        let mut family = started(&process, ASKS);
+        for (node, word) in ["a", "b", "c"].into_iter().zip(words.split(' ')) {
+            family.caller(&format!("complete {node} user={node} decision={word}"));
+        }
+        assert_eq!(family.state(), wanted, "{lines}: {words}");
+    }
+}
+
+#[test]
 fn lines_that_would_take_any_count_have_read_no_refusal_in_it() {
     for (limit, wanted) in [(500, "rejected b"), (50, "rejected no")] {
         let lines = format!("xor x -> pay [= amount < {limit} or n >= 2], no default\n{NO}");

@@ -35,13 +35,6 @@ impl Changed {
             || self.by_call.is_some_and(|at| called::was_submitted_in(ctx, at, &self.name))
     }
 
-    /// True if a person other than the initiator has changed it last, or a call has replaced its value without her.
-    pub(in crate::account) fn is_by_others(&self, ctx: &Ctx<'_>) -> bool {
-        !self.is_submitted(ctx)
-            && (self.by.as_deref().is_some_and(|it| Some(it) != ctx.state().initiator())
-                || (self.by_call.is_some() && self.was_set()))
-    }
-
     /// The variable as it was, if it was set.
     pub(in crate::account) fn into_old(self) -> Option<(Arc<str>, Value)> {
         Some((self.name, self.then?))

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use bpmn::ElementIndex;
 
 use super::is_field_of_start;
-use crate::account::words::{EVERY, is_approval};
-use crate::account::{Point, called, can_approve, can_reach, locals};
+use crate::account::words::EVERY;
+use crate::account::{called, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::instance::{Holder, Instance};
@@ -62,23 +62,10 @@ fn is_beside_form(ctx: &Ctx<'_>, name: &str) -> bool {
 pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, until: u64) -> bool {
     let asks = |node| rules_of(ctx, node).fields.named.get(name).is_some_and(|it| it.may_write());
     let is_here = ctx.state().account().request().is_some_and(|it| {
-        it.sent.get(name).is_some_and(|at| *at < until || is_rework(ctx, *at))
+        it.sent.get(name).is_some_and(|at| *at < until)
             || it.tasks.iter().any(|(node, at)| *at < until && asks(*node))
     });
     is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
-}
-
-/// True if the initiator has sent something at a revision in a task that a refusal has led to, and from which the flow
-/// goes back.
-fn is_rework(ctx: &Ctx<'_>, at: u64) -> bool {
-    let mut earlier = ctx.state().decisions().iter().rev().skip_while(|it| it.revision > at);
-    let Some(own) = earlier.next() else { return false };
-    let definition = ctx.model.definition();
-    let ahead = || can_reach(definition, [Point::Out(own.element)], None);
-    earlier.filter(|it| !is_approval(it.decision.as_deref())).any(|refusal| {
-        ahead().contains(&Point::In(refusal.element))
-            && can_approve(definition, Point::Out(refusal.element), Some(own.element))
-    })
 }
 
 /// True if a node guards a variable, or a field that it is calculated from.
