@@ -6,6 +6,7 @@ use super::gaps::{Gap, GapKind};
 use super::named_people::{self, Named};
 use super::{CantFind, Desk, UnitSpec, leaders, one_unit_each, reasons};
 use crate::account::rests::her_values;
+use crate::approval::is_approval;
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::{Automatic, IncidentCode};
@@ -38,10 +39,9 @@ pub(super) fn apply(
     let Some(at) = named.units.iter().position(is_own) else { return Ok(named) };
     let (own, is_skipped) = (named.units[at].clone(), rules.on_self == OnSelf::Skip);
     let mut is_lost = named.left_to_initiator.contains(&own.part);
-    let has_values_of_others = || her_values::has_others(desk.ctx, desk.branch, desk.element);
     let instead = if is_skipped && (is_lost || would_decide_for_others(rules, &named, &own)) {
         Vec::new()
-    } else if !is_skipped || desk.needs_signature() || has_values_of_others() {
+    } else if !is_skipped || needs_superior(desk, rules, &named, initiator) {
         let superior = leaders::instead_of(desk, rules, initiator);
         is_lost =
             superior.users.is_empty() && (is_lost || superior.gaps.iter().any(Gap::forbids_pass));
@@ -67,6 +67,21 @@ pub(super) fn apply(
         named.units[at].users = instead;
     }
     if is_lost { named_people::without(desk, rules, named, (at, &own)) } else { Ok(named) }
+}
+
+/// True if `skip` may not speak for her: an approval needs a signature, the values are not hers, or her superior has
+/// refused in her place.
+fn needs_superior(desk: &Desk<'_, '_>, rules: &Approval, named: &Named, initiator: &str) -> bool {
+    let has_refused = |person: &String| {
+        let mut said = desk.ctx.state().decisions().iter();
+        let last = said.rfind(|it| it.element == desk.element && it.operator == *person);
+        last.is_some_and(|it| !is_approval(it.decision.as_deref()))
+            && named.units.iter().all(|it| it.person() != Some(person))
+    };
+    desk.needs_signature()
+        || her_values::has_others(desk.ctx, desk.branch, desk.element)
+        || (desk.ctx.state().visits(desk.element) > 1
+            && leaders::instead_of(desk, rules, initiator).users.iter().any(has_refused))
 }
 
 /// True if the rules of a node give the initiator a place that `skip` would count as approved.

@@ -93,3 +93,16 @@ fn in_a_call_it_counts_who_has_changed_it() {
         assert_eq!(family.state(), wanted, "{step}");
     }
 }
+
+#[test]
+fn she_does_not_overrule_her_manager_by_asking_again() {
+    let mut family = started(&format!(
+        "start s -> b\nuser b who=bob -> a\n{OWN} -> x
+        xor x -> fix [= decision = \"reject\"], pay default\nuser fix assignee=$INITIATOR -> a"
+    ));
+    family.caller("complete b user=bob $amount=9000; complete a user=boss decision=reject");
+    family.caller("complete fix user=ines");
+    assert_eq!(family.state(), "a");
+    family.caller("complete a user=boss");
+    assert_eq!(family.state(), "pay");
+}
