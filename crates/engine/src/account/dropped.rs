@@ -1,6 +1,7 @@
 //! When the engine goes back by itself, the lines choose again, with the present values. Somebody may have changed an
 //! unguarded one behind them. That does not take away a node that guards another change. And a node that had refused
-//! is taken away only by a choice that has read a new value which is guarded or computed.
+//! is taken away only by a choice that has read a new value which is guarded or computed, and not while all that it
+//! guards is as it was.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -54,7 +55,7 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
             node,
             id: say.undone_at,
             loose: loose_changes(ctx, node, say),
-            reasons: say.ends_with_refusal.then(|| firm_changes(ctx, opened_at(ctx, node, say))),
+            reasons: say.ends_with_refusal.then(|| reasons(ctx, node, opened_at(ctx, node, say))),
         })
     });
     let found = own.chain(of_earlier_call(ctx)).filter_map(|undone| {
@@ -148,6 +149,20 @@ fn firm_changes(ctx: &Ctx<'_>, since: u64) -> Variables {
     let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, since, 0).into_iter();
     let firm = changed.filter(|it| is_firm(ctx, &it.name));
     firm.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null))).collect()
+}
+
+/// The same, if the request is no longer the one that a node has refused. A third person does not make it another by
+/// changing something else than that node guards. One that guards nothing has refused what has led to it.
+fn reasons(ctx: &Ctx<'_>, node: ElementIndex, since: u64) -> Variables {
+    let state = ctx.state();
+    let is_hers = |name: &str| {
+        state.writer_of(name).is_some_and(|it| it.is_hers || state.initiator() == Some(&it.person))
+    };
+    let changed = rests::changed(state, Instance::ROOT_BRANCH, since, 0);
+    let is_another =
+        changed.iter().any(|it| is_hers(&it.name) || choices::concerns(ctx, node, &it.name, false));
+    let guards_nothing = rules_of(ctx, node).guarded.is_empty();
+    if is_another || guards_nothing { firm_changes(ctx, since) } else { Variables::new() }
 }
 
 /// True if the new values of some variables have left a node out. Either a skip or lines would lead to it with the

@@ -140,3 +140,23 @@ fn a_plain_task_hears_an_appeal_if_it_sends_a_word() {
     family.caller("complete first user=cfo decision=approve");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_third_person_does_not_route_a_request_away_from_its_refusal() {
+    for (guarded, stops) in [("amount", true), ("amount,owner", false)] {
+        let process = format!(
+            "start s -> k\nand k -> x, f\nxor x -> a [= owner = \"ann\"], b default
+            user a who=ann +guarded={guarded} -> m\nuser b who=bob +guarded=amount,owner -> m
+            xor m -> j\nuser f who=fay -> j\nand j -> y
+            xor y -> no [= decision = \"reject\"], pay default\nend no outcome=no rejected\n{PAY}"
+        );
+        let mut family = started(&process, ASKS);
+        family.caller(
+            "complete a user=ann decision=reject; complete f user=fay $owner=bob; complete b user=bob",
+        );
+        match stops {
+            true => assert!(family.state().contains("a lacks the approval"), "{}", family.state()),
+            false => assert_eq!(family.state(), "pay"),
+        }
+    }
+}
