@@ -61,10 +61,14 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
     let found = own.chain(of_earlier_call(ctx)).filter_map(|undone| {
         let (node, id, mut names) = (undone.node, undone.id, undone.loose);
         names.retain(|it| may_turn(ctx, node, it));
-        let is_owed = is_left_out(ctx, node)
-            && (!names.is_empty()
+        let is_same = undone.reasons.as_ref().is_some_and(Variables::is_empty);
+        let is_lost = || {
+            !names.is_empty()
                 || is_ad_hoc(ctx, node)
-                || undone.reasons.is_some_and(|it| !is_turned_by(ctx, node, &it)))
+                || undone.reasons.is_some_and(|it| !is_turned_by(ctx, node, &it))
+        };
+        let is_owed = ((is_left_out(ctx, node) && is_lost())
+            || (is_same && has_found_nobody(ctx, node)))
             && !state.account().is_passed_over_since(node, id)
             && !waivers::covers(ctx, DebtKind::Decision, id);
         let names = names.iter().map(ToString::to_string).collect();
@@ -151,18 +155,34 @@ fn firm_changes(ctx: &Ctx<'_>, since: u64) -> Variables {
     firm.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null))).collect()
 }
 
-/// The same, if the request is no longer the one that a node has refused. A third person does not make it another by
-/// changing something else than that node guards. One that guards nothing has refused what has led to it.
+/// Those of them that make the request another than a node has refused. A third person does not by changing something
+/// else than that node guards. One that guards nothing has refused what has led to it.
 fn reasons(ctx: &Ctx<'_>, node: ElementIndex, since: u64) -> Variables {
-    let state = ctx.state();
+    let (state, mut firm) = (ctx.state(), firm_changes(ctx, since));
+    if rules_of(ctx, node).guarded.is_empty() {
+        return firm;
+    }
     let is_hers = |name: &str| {
         state.writer_of(name).is_some_and(|it| it.is_hers || state.initiator() == Some(&it.person))
     };
-    let changed = rests::changed(state, Instance::ROOT_BRANCH, since, 0);
-    let is_another =
-        changed.iter().any(|it| is_hers(&it.name) || choices::concerns(ctx, node, &it.name, false));
-    let guards_nothing = rules_of(ctx, node).guarded.is_empty();
-    if is_another || guards_nothing { firm_changes(ctx, since) } else { Variables::new() }
+    let changed = rests::changed(state, Instance::ROOT_BRANCH, since, 0).into_iter();
+    let (own, mut others): (Vec<_>, Vec<_>) = changed.map(|it| it.name).partition(|name| {
+        is_hers(name)
+            || ctx.model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false))
+    });
+    others.retain(|it| own.is_empty() || state.was_set_by_person(it));
+    let [own, others] = [own, others]
+        .map(|names| BTreeSet::from_iter(names.iter().flat_map(|it| ctx.model.made_of(it))));
+    firm.retain(|name, _| own.contains(&**name) || !others.contains(&**name));
+    firm
+}
+
+/// True if a node has passed for want of people, and nobody has decided there.
+fn has_found_nobody(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let mut visits = ctx.state().visits_that_stand();
+    visits.retain(|it| it.1.element == node);
+    let is_empty = |it: &Visit| it.done.iter().any(|it| it.automatic == Some(Automatic::Nobody));
+    !visits.is_empty() && visits.iter().all(|it| is_empty(it.1))
 }
 
 /// True if the new values of some variables have left a node out. Either a skip or lines would lead to it with the

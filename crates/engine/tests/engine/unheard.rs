@@ -160,3 +160,33 @@ fn a_third_person_does_not_route_a_request_away_from_its_refusal() {
         }
     }
 }
+
+#[test]
+fn only_what_a_node_guards_frees_a_request_of_its_refusal() {
+    let by_line = "xor x -> l [= owner = \"ann\"], f default\nuser l who=law";
+    let by_people =
+        "task x -> l\nuser l who==if~owner=\"ann\"~then~\"law\"~else~null +onEmpty=pass";
+    for (law, guarded, changes, stops) in [
+        (by_line, "amount", "$owner=bob $amount=9000", true),
+        (by_line, "owner", "$owner=bob $amount=9000", false),
+        (by_people, "amount", "$owner=bob", true),
+        (by_people, "owner", "$owner=bob", false),
+    ] {
+        let process = format!(
+            "start s -> m\nuser m who=max +guarded=amount,owner -> x\n{law} +guarded={guarded} -> f
+            user f who=fay -> g\nuser g who=gus -> y
+            xor y -> no [= decisions.l = \"reject\"], pay default\nend no outcome=no rejected\n{PAY}"
+        );
+        let mut family = started(&process, ASKS);
+        family.caller(&format!(
+            "complete m user=max; complete l user=law decision=reject; complete f user=fay {changes}"
+        ));
+        for (node, user) in [("m", "max"), ("f", "fay"), ("g", "gus")] {
+            if family.state() == node {
+                family.caller(&format!("complete {node} user={user}"));
+            }
+        }
+        let wanted = if stops { "l lacks the approval" } else { "pay" };
+        assert!(family.state().contains(wanted), "{law} {guarded}: {}", family.state());
+    }
+}
