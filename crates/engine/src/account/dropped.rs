@@ -61,6 +61,7 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
     let found = own.chain(of_earlier_call(ctx)).filter_map(|undone| {
         let (node, id, mut names) = (undone.node, undone.id, undone.loose);
         names.retain(|it| may_turn(ctx, node, it));
+        let has_refused = undone.reasons.is_some();
         let is_same = undone.reasons.as_ref().is_some_and(Variables::is_empty);
         let is_lost = || {
             !names.is_empty()
@@ -71,9 +72,15 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
             || (is_same && has_found_nobody(ctx, node)))
             && !state.account().is_passed_over_since(node, id)
             && !waivers::covers(ctx, DebtKind::Decision, id);
+        let reason = (has_refused && names.is_empty()).then(|| {
+            let id = &ctx.element(node).id;
+            format!(
+                "{id} lacks the approval, because it has refused and was left out after a change"
+            )
+        });
         let names = names.iter().map(ToString::to_string).collect();
         let entry = || Entry::without_visit(DebtKind::Decision, state, node, id);
-        is_owed.then(|| Entry { names, retry: Some(Retry::Impossible), ..entry() })
+        is_owed.then(|| Entry { names, reason, retry: Some(Retry::Impossible), ..entry() })
     });
     found.collect()
 }

@@ -195,7 +195,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         let is_meanwhile = |at: u64| (began..=it.at).contains(&at);
         last.is_some_and(|last| refusals::is_refused(ctx, last) && is_meanwhile(last.gave))
             || is_owed_in_call(ctx, it, *node, is_paid)
-            || open_votes::has_reject(ctx, *node, it.at)
+            || (is_paid && open_votes::has_reject(ctx, *node, it.at))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at)
                     && last.is_none_or(|last| last.number < visit)
@@ -427,7 +427,12 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
         stands_for(ctx, *node, elements())
             && (is_paid || !is_thrown(ctx, &found) || may_be_paid(ctx, &found, *node, &since))
     });
-    let entry =
-        |element| Entry { element, ..Entry::new(DebtKind::Decision, state, spot, found.at) };
+    let entry = |element| {
+        let reason = open_votes::has_reject(ctx, element, found.at).then(|| {
+            let id = &ctx.element(element).id;
+            format!("{id} lacks the approval, because an event has ended a vote that has a reject")
+        });
+        Entry { element, reason, ..Entry::new(DebtKind::Decision, state, spot, found.at) }
+    };
     nodes.into_iter().map(entry).collect()
 }

@@ -95,7 +95,7 @@ fn a_timer_outvotes_no_reject_in_an_unfinished_vote() {
         }
         family.caller(&format!("{LATER}; {LATER}"));
         match stops {
-            true => assert_stops(&mut family, "v lacks the approval", "v"),
+            true => assert_stops(&mut family, "v lacks the approval, because an event", "v"),
             false => assert_eq!(family.state(), "pay", "{words}"),
         }
     }
@@ -186,7 +186,7 @@ fn only_what_a_node_guards_frees_a_request_of_its_refusal() {
                 family.caller(&format!("complete {node} user={user}"));
             }
         }
-        let wanted = if stops { "l lacks the approval" } else { "pay" };
+        let wanted = if stops { "l lacks the approval, because it has refused" } else { "pay" };
         assert!(family.state().contains(wanted), "{law} {guarded}: {}", family.state());
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn padded(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     choices::would_take(ctx, spot.branch, visit, Some(&values)).first()?;
     let [own, refused] = [visit, refusal].map(|it| &ctx.element(it.element).id);
     let told = format!(
-        "{name} outvotes the refusal of {refused} at {own} with an approval that it has counted twice, or that nobody has given"
+        "the count in {name} outvotes the refusal of {refused} at {own} with an approval that it has counted twice, or that nobody has given"
     );
     unread(ctx, spot, vec![name.to_string()], told, Some(other_lines(ctx, spot, &values)))
 }
