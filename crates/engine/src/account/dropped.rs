@@ -162,15 +162,17 @@ fn firm_changes(ctx: &Ctx<'_>, since: u64) -> Variables {
     firm.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null))).collect()
 }
 
-/// Those of them that make the request another than a node has refused. A third person does not by changing something
-/// else than that node guards. One that guards nothing has refused what has led to it.
+/// Those of them that can end the refusal of a node: what it guards, and what the initiator has changed. If it guards
+/// nothing, all of them can.
 fn reasons(ctx: &Ctx<'_>, node: ElementIndex, since: u64) -> Variables {
     let (state, mut firm) = (ctx.state(), firm_changes(ctx, since));
     if rules_of(ctx, node).guarded.is_empty() {
         return firm;
     }
     let is_hers = |name: &str| {
-        state.writer_of(name).is_some_and(|it| it.is_hers || state.initiator() == Some(&it.person))
+        state
+            .writer_of(name)
+            .is_some_and(|it| it.is_submit || state.initiator() == Some(&it.person))
     };
     let changed = rests::changed(state, Instance::ROOT_BRANCH, since, 0).into_iter();
     let (own, mut others): (Vec<_>, Vec<_>) = changed.map(|it| it.name).partition(|name| {

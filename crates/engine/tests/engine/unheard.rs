@@ -190,3 +190,20 @@ fn only_what_a_node_guards_frees_a_request_of_its_refusal() {
         assert!(family.state().contains(wanted), "{law} {guarded}: {}", family.state());
     }
 }
+
+#[test]
+fn somebody_who_signs_beside_the_initiator_is_a_third_person() {
+    let process = format!(
+        "start s -> k\nand k -> x, f\nxor x -> a [= owner = \"ann\"], b default
+        user a who=ann +guarded=amount -> m\nuser b who=bob +guarded=amount,owner -> m
+        xor m -> j\nuser f who=ines,fay -> j\nand j -> y
+        xor y -> no [= decision = \"reject\"], pay default\nend no outcome=no rejected\n{PAY}"
+    );
+    for (user, wanted) in [("fay", "a lacks the approval"), ("ines", "pay")] {
+        let mut family = started(&process, ASKS);
+        family.caller(&format!(
+            "complete a user=ann decision=reject; complete f user={user} $owner=bob; complete b user=bob"
+        ));
+        assert!(family.state().contains(wanted), "{user}: {}", family.state());
+    }
+}
