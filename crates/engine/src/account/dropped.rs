@@ -1,7 +1,9 @@
-//! When the engine goes back by itself, the lines choose again, with the present values. Somebody may have changed an
-//! unguarded one behind them. That does not take away a node that guards another change. And a node that had refused
-//! is taken away only by a choice that has read a new value which is guarded or computed, and not while all that it
-//! guards is as it was.
+//! When the flow goes back, the lines choose again, with the present values. Somebody may have changed an unguarded
+//! one. If the engine has gone back by itself, that does not take away a node that guards another change.
+//!
+//! A refusal outlasts whatever the engine or another person undoes, up to the next new submit. Its node is taken away
+//! only by a choice that has read a new value which is guarded or computed, and not while all that it guards is as it
+//! was.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,8 +12,10 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex, Mode, SubProcessKind};
 use expr::Value;
 
 use super::recount::Retry;
-use super::{Entry, Point, calls, can_reach, choices, rests, still_to_come, tokens, waivers, way};
-use crate::approval::earlier_call;
+use super::{
+    Entry, Point, calls, can_reach, choices, rests, still_to_come, tokens, waivers, way, weight,
+};
+use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_undone_by_engine, refuses};
 use crate::back::rules_of;
 use crate::command::Variables;
@@ -25,7 +29,7 @@ use crate::{element, model};
 /// The id of a debt that comes from an earlier instance of the same call.
 pub(super) const OF_EARLIER_CALL: u64 = 1;
 
-/// What people have said at a node before the engine undid it.
+/// What people have said at a node before it was undone.
 #[derive(Clone, Copy)]
 struct Say {
     at: u64,
@@ -33,6 +37,7 @@ struct Say {
     has_refusal: bool,
     /// True if a refusal was its last word.
     ends_with_refusal: bool,
+    is_undone_by_engine: bool,
 }
 
 /// A node that was undone, and that may be owed.
@@ -55,7 +60,12 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
             node,
             id: say.undone_at,
             loose: loose_changes(ctx, node, say),
-            reasons: say.ends_with_refusal.then(|| reasons(ctx, node, opened_at(ctx, node, say))),
+            reasons: say.ends_with_refusal.then(|| {
+                let since = opened_at(ctx, node, say);
+                let changed = rests::changed(state, Instance::ROOT_BRANCH, since, 0).into_iter();
+                let changed = changed.map(|it| (author(ctx, &it.name), it.name));
+                reasons(ctx, node, changed.collect(), firm_changes(ctx, since))
+            }),
         })
     });
     let found = own.chain(of_earlier_call(ctx)).filter_map(|undone| {
@@ -85,7 +95,7 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
     found.collect()
 }
 
-/// The nodes whose last say the engine has undone since the last new submit.
+/// The nodes whose last say was undone since the last new submit: by the engine, or a refusal by another person.
 fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     let (state, account, mut found) = (ctx.state(), ctx.state().account(), BTreeMap::new());
     // A decision that the instance no longer keeps may be of any age, and a refusal.
@@ -95,12 +105,14 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
         if let Some(opening) = account.opening(node).filter(|_| is_again || forgets) {
             let at = if is_again { opening.at } else { 0 };
             let has_refusal = forgets && account.has_refusal();
-            found.insert(node, Say { at, undone_at, has_refusal, ends_with_refusal: false });
+            let (ends_with_refusal, is_undone_by_engine) = (false, true);
+            let say = Say { at, undone_at, has_refusal, ends_with_refusal, is_undone_by_engine };
+            found.insert(node, say);
         }
     }
     for vote in state.decisions() {
         let earlier = found.remove(&vote.element);
-        if let Some(undone) = vote.undone.as_ref().filter(|_| is_undone_by_engine(vote)) {
+        if let Some(undone) = vote.undone.as_ref().filter(|it| is_going_back(it.operation)) {
             let earlier = earlier.filter(|it| it.undone_at == undone.revision);
             let say = Say {
                 at: earlier.map_or(vote.revision, |it| it.at),
@@ -108,12 +120,28 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
                 has_refusal: earlier.is_some_and(|it| it.has_refusal) || refuses(vote),
                 ends_with_refusal: earlier.is_some_and(|it| it.ends_with_refusal)
                     || is_last_word(ctx, vote),
+                is_undone_by_engine: is_undone_by_engine(vote),
             };
             found.insert(vote.element, say);
         }
     }
-    found.retain(|_, it| it.undone_at > account.submitted_at());
+    found.retain(|_, it| {
+        it.undone_at > account.submitted_at() && (it.is_undone_by_engine || it.ends_with_refusal)
+    });
     found
+}
+
+/// False for a move of an administrator, which waives, and for a line back, which the file draws.
+fn is_going_back(operation: UndoneBy) -> bool {
+    matches!(operation, UndoneBy::Back(kind) if !kind.is_of_administrator())
+}
+
+/// True if a person has undone the decision of somebody else.
+fn is_undone_by_other(vote: &Transition) -> bool {
+    let undone = vote.undone.as_ref().filter(|it| is_going_back(it.operation));
+    undone
+        .and_then(|it| it.operator.as_deref())
+        .is_some_and(|it| !it.is_empty() && it != vote.operator)
 }
 
 /// True for a refusal that was the last word of its node. It is not if the node, or somebody before it, has decided
@@ -123,11 +151,12 @@ fn is_last_word(ctx: &Ctx<'_>, vote: &Transition) -> bool {
         None | Some(UndoneBy::Ended(_) | UndoneBy::Back(BackKind::ByCaller)) => true,
         Some(_) => is_undone_by_engine(it),
     };
-    if !refuses(vote) || !counts(&vote) {
+    if !refuses(vote) || !(counts(&vote) || is_undone_by_other(vote)) {
         return false;
     }
-    let all = ctx.state().decisions().iter().filter(counts);
     let until = vote.undone.as_ref().map_or(u64::MAX, |it| it.revision);
+    let all = ctx.state().decisions().iter();
+    let all = all.filter(|it| counts(it) || it.undone == vote.undone);
     let is_renewed = |earlier: &Transition, (after, before): (u64, u64)| {
         let mut between = all.clone().filter(|it| after < it.revision && it.revision < before);
         let needs_all = rules_of(ctx, earlier.element).mode == Mode::All;
@@ -162,26 +191,59 @@ fn firm_changes(ctx: &Ctx<'_>, since: u64) -> Variables {
     firm.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null))).collect()
 }
 
-/// Those of them that can end the refusal of a node: what it guards, and what the initiator has changed. If it guards
+/// Who has last changed a variable.
+#[derive(Clone, Copy, PartialEq)]
+enum Author {
+    Initiator,
+    OtherPerson,
+    NoPerson,
+}
+
+fn author(ctx: &Ctx<'_>, name: &str) -> Author {
+    let state = ctx.state();
+    match state.writer_of(name) {
+        Some(it) if it.is_submit || state.initiator() == Some(&it.person) => Author::Initiator,
+        _ if state.was_set_by_person(name) => Author::OtherPerson,
+        _ => Author::NoPerson,
+    }
+}
+
+/// The same, also if a caller has handed it in.
+fn author_or_callers(ctx: &Ctx<'_>, name: &str) -> Author {
+    let in_caller = |caller: &Ctx<'_>, call| {
+        let is_source = |source: &str| {
+            let made = caller.model.made_of(source);
+            made.iter().any(|it| calls::handed(caller.model, call, it).iter().any(|it| it == name))
+        };
+        let sources = caller.state().variables().into_keys().filter(|it| is_source(it));
+        let newest =
+            sources.map(|it| (caller.state().changed_at(&it), author_or_callers(caller, &it)));
+        newest.filter(|it| it.1 != Author::NoPerson).max_by_key(|it| it.0).map(|it| it.1)
+    };
+    match author(ctx, name) {
+        Author::NoPerson => weight::at_call(ctx, in_caller).flatten().unwrap_or(Author::NoPerson),
+        own => own,
+    }
+}
+
+/// The `firm` changes that can end the refusal of a node: what it guards, and what the initiator has changed. If it guards
 /// nothing, all of them can.
-fn reasons(ctx: &Ctx<'_>, node: ElementIndex, since: u64) -> Variables {
-    let (state, mut firm) = (ctx.state(), firm_changes(ctx, since));
+fn reasons(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    changed: Vec<(Author, Arc<str>)>,
+    mut firm: Variables,
+) -> Variables {
     if rules_of(ctx, node).guarded.is_empty() {
         return firm;
     }
-    let is_hers = |name: &str| {
-        state
-            .writer_of(name)
-            .is_some_and(|it| it.is_submit || state.initiator() == Some(&it.person))
-    };
-    let changed = rests::changed(state, Instance::ROOT_BRANCH, since, 0).into_iter();
-    let (own, mut others): (Vec<_>, Vec<_>) = changed.map(|it| it.name).partition(|name| {
-        is_hers(name)
+    let (own, mut others): (Vec<_>, Vec<_>) = changed.into_iter().partition(|(author, name)| {
+        *author == Author::Initiator
             || ctx.model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false))
     });
-    others.retain(|it| own.is_empty() || state.was_set_by_person(it));
+    others.retain(|it| own.is_empty() || it.0 == Author::OtherPerson);
     let [own, others] = [own, others]
-        .map(|names| BTreeSet::from_iter(names.iter().flat_map(|it| ctx.model.made_of(it))));
+        .map(|names| BTreeSet::from_iter(names.iter().flat_map(|it| ctx.model.made_of(&it.1))));
     firm.retain(|name, _| own.contains(&**name) || !others.contains(&**name));
     firm
 }
@@ -256,44 +318,52 @@ fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<st
 
 /// The same for the instances that this one replaces, with the changes that people have made in a caller.
 fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
-    let is_loose = |name: &Arc<str>| {
+    let is_loose = |name: &str, before_cut: bool| {
         calls::is_any_caller(ctx, &|caller| {
             let (state, at) = (caller.state(), caller.state().changed_at(name));
             state.was_set_by_person(name)
-                && at < state.account().cut_at()
+                && (at < state.account().cut_at() || !before_cut)
                 && !state.writer_of(name).is_some_and(|it| it.is_submit)
                 && !choices::is_guarded(caller, name)
         })
     };
     let mut decided = BTreeSet::new();
-    let read = |there: &Ctx<'_>| {
+    let read = |there: &Ctx<'_>, shared: Shared| {
         let [then, now] = [there, ctx].map(|it| it.state().variables());
         let changed = now.iter().filter(|it| then.get(it.0) != Some(it.1)).map(|it| it.0.clone());
         let changed = BTreeSet::from_iter(changed);
-        let reasons = |vote: &Transition| {
-            let firm = changed.iter().filter(|it| is_firm(there, it) && is_firm(ctx, it));
+        let reasons = |node, vote: &Transition| {
+            let firm = changed
+                .iter()
+                .filter(|it| is_firm(there, it) && is_firm(ctx, it) && !is_loose(it, false));
             let old = firm.map(|it| (it.clone(), then.get(it).cloned().unwrap_or(Value::Null)));
-            Variables::from_iter(old.chain(firm_changes(there, vote.revision - 1)))
+            let firm = Variables::from_iter(old.chain(firm_changes(there, vote.revision - 1)));
+            let since = rests::changed(there.state(), Instance::ROOT_BRANCH, vote.revision - 1, 0);
+            let inside = since.into_iter().map(|it| (author(there, &it.name), it.name));
+            let outside = changed.iter().map(|it| (author_or_callers(ctx, it), it.clone()));
+            reasons(ctx, node, outside.chain(inside).collect(), firm)
         };
         let (mut nodes, newer) = (BTreeMap::new(), decided.clone());
         for vote in there.state().decisions() {
             let node = earlier_call::same_node(there, vote.element, ctx);
             let Some(node) = node.filter(|it| !newer.contains(it)) else { continue };
             decided.insert(node);
-            if is_last_word(there, vote) {
-                nodes.insert(node, Some(reasons(vote)));
-            } else if refuses(vote)
-                || changed.iter().any(|it| choices::concerns(ctx, node, it, false))
+            let outlasts = if is_undone_by_other(vote) { shared.request } else { shared.round };
+            if outlasts && is_last_word(there, vote) {
+                nodes.insert(node, Some(reasons(node, vote)));
+            } else if shared.round
+                && (refuses(vote)
+                    || changed.iter().any(|it| choices::concerns(ctx, node, it, false)))
             {
                 nodes.entry(node).or_default();
             }
         }
-        let loose = BTreeSet::from_iter(changed.into_iter().filter(is_loose));
+        let loose = BTreeSet::from_iter(changed.into_iter().filter(|it| is_loose(it, true)));
         let undone =
             |(node, reasons)| Undone { node, id: OF_EARLIER_CALL, loose: loose.clone(), reasons };
         Vec::from_iter(nodes.into_iter().map(undone))
     };
-    earlier_call::in_round(ctx, read).into_iter().flatten().collect()
+    earlier_call::replaced(ctx, read).into_iter().flatten().collect()
 }
 
 /// True for a variable that nobody guards and the file does not compute, if it chooses at or before a node.

@@ -188,8 +188,8 @@ fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
 /// What an administrator can do about a debt. A skip comes last.
 fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
     let node = &ctx.element(debt.element).id;
+    let is_task = matches!(ctx.element(debt.element).kind, ElementKind::UserTask(_));
     if waivers::is_outdated(ctx, debt) {
-        let is_task = matches!(ctx.element(debt.element).kind, ElementKind::UserTask(_));
         let how = if is_task { "reroute" } else { "correct" };
         return format!("{how} to {node}, resolve this incident with the old value, or skip it");
     }
@@ -207,6 +207,9 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
         _ => {}
     }
     if !debt.can_be_asked_again(ctx) {
+        if is_task && debt.retry.is_some() && dropped::is_left_out(ctx, debt.element) {
+            return format!("reroute the instance to {node}, or skip this incident");
+        }
         let has_advice = debt.kind == DebtKind::Value && debt.retry.is_none();
         let ways = if has_advice {
             "then resolve this incident, or skip it"

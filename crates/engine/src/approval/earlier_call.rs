@@ -13,6 +13,8 @@ use crate::key::{Key, LocalId};
 #[derive(Default)]
 struct Earlier {
     instances: Vec<Key>,
+    /// Those of them that have begun since the last new submit.
+    of_request: Vec<Key>,
     /// That of the last visit which stands, as when a line has led back to the call.
     passed: Option<Key>,
     /// True if the caller has gone back by itself. That is no new round.
@@ -39,8 +41,9 @@ impl Earlier {
             calls_in(there, node, &runs, there.state().visits(node)).find_map(|it| it.1)
         };
         let child = |it: Key| called::inside(caller, it, child)?;
-        let instances = earlier.instances.into_iter().filter_map(child).collect();
-        Some(Self { instances, passed: earlier.passed.and_then(child), ..earlier })
+        let [instances, of_request] = [earlier.instances, earlier.of_request]
+            .map(|all| all.into_iter().filter_map(child).collect());
+        Some(Self { instances, of_request, passed: earlier.passed.and_then(child), ..earlier })
     }
 
     /// None if this run of the caller makes the call for the first time.
@@ -57,11 +60,15 @@ impl Earlier {
         let is_undone = |(number, _): &(u32, _)| {
             standing.iter().all(|(_, it)| (it.element, it.number) != (call.element, *number))
         };
-        let undone = std::iter::from_fn(|| visits.next_if(is_undone));
-        let instances = undone.filter_map(|it| it.1).collect();
+        let undone = Vec::from_iter(std::iter::from_fn(|| visits.next_if(is_undone)));
+        let is_of_request = |(number, _): &&(u32, _)| {
+            let record = state.effects().get((call.element, *number));
+            record.is_some_and(|it| it.read_at >= state.account().submitted_at())
+        };
         let is_same_round = super::added_before::is_done_again(caller, call.element);
         Some(Self {
-            instances,
+            instances: undone.iter().filter_map(|it| it.1).collect(),
+            of_request: undone.iter().filter(is_of_request).filter_map(|it| it.1).collect(),
             passed: visits.next().and_then(|it| it.1),
             is_same_round,
             is_retracted,
@@ -112,10 +119,24 @@ pub(crate) fn same_node(from: &Ctx<'_>, node: ElementIndex, to: &Ctx<'_>) -> Opt
     to.model.definition().find(&from.element(node).id).filter(|_| is_same)
 }
 
-/// Reads the instances that this one replaces within the same round, newest first.
-pub(crate) fn in_round<T>(ctx: &Ctx<'_>, mut read: impl FnMut(&Ctx<'_>) -> T) -> Vec<T> {
-    let earlier = Earlier::of(ctx).filter(|it| it.is_same_round).unwrap_or_default();
-    earlier.instances.iter().filter_map(|it| called::inside(ctx, *it, &mut read)).collect()
+/// What an instance has in common with one that it replaces.
+#[derive(Clone, Copy)]
+pub(crate) struct Shared {
+    /// The caller has gone back by itself.
+    pub(crate) round: bool,
+    /// No new submit lies between them.
+    pub(crate) request: bool,
+}
+
+/// Reads the instances that this one replaces within the same round or request, newest first.
+pub(crate) fn replaced<T>(ctx: &Ctx<'_>, mut read: impl FnMut(&Ctx<'_>, Shared) -> T) -> Vec<T> {
+    let earlier = Earlier::of(ctx).unwrap_or_default();
+    let mut read = |key: &Key| {
+        let (round, request) = (earlier.is_same_round, earlier.of_request.contains(key));
+        let read = |there: &Ctx<'_>| read(there, Shared { round, request });
+        (round || request).then(|| called::inside(ctx, *key, read))?
+    };
+    earlier.instances.iter().filter_map(&mut read).collect()
 }
 
 /// The instances of all earlier visits of this call, newest first. Those of earlier callers are among them.

@@ -3,12 +3,14 @@
 //! later, that value stays.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use expr::Value;
 
 use super::ended_sub_process::WayIn;
 use super::return_task::{GoBack, rules_of};
+use super::target::Spot;
 use super::{leave, set_aside};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -16,6 +18,13 @@ use crate::data::fields::calculate::add_calculated;
 use crate::event::{LocalsSet, VariablesReplaced, WritesUndone};
 use crate::instance::{Holder, Instance};
 use crate::key::LocalId;
+
+/// The numbers of the writes between a visit and the next that its branch has entered.
+fn writes_at(state: &Instance, spot: Spot) -> RangeInclusive<u32> {
+    let (visit, path) = (spot.visit(state), &state.branch(spot.branch).path);
+    let later = path[spot.index + 1..].iter().filter(|it| it.gave > visit.gave);
+    visit.written + 1..=later.min_by_key(|it| it.gave).map_or(u32::MAX, |it| it.written)
+}
 
 /// The values that a return restores.
 #[derive(Default)]
@@ -53,8 +62,30 @@ impl GivenBack {
         };
         let entered = to.visit(state).written;
         let since = state.writes().iter().filter(|write| write.number > entered);
-        let undone = since.filter(|write| write.by.is_some_and(is_left));
-        Self::of(state, undone.map(|write| write.number).collect())
+        let undone = since.filter(|write| write.by.is_some_and(is_left)).map(|it| it.number);
+        // After a jump straight back, a node before the target has written later than it.
+        let before = (0..outside.index).map(|index| Spot { index, ..outside });
+        let newer = before.filter(|it| it.visit(state).gave > outside.visit(state).gave);
+        let stay = Vec::from_iter(newer.map(|it| writes_at(state, it)));
+        Self::of(state, undone.filter(|it| !stay.iter().any(|own| own.contains(it))).collect())
+    }
+
+    /// A variable that loses the value which a step behind a visit has given it, with a write up to the `last`.
+    pub(super) fn lost_behind<'a>(
+        &self,
+        state: &'a Instance,
+        spot: Spot,
+        last: u32,
+    ) -> Option<&'a str> {
+        let own = writes_at(state, spot);
+        let mut lost = state.writes().iter().filter(|it| {
+            matches!(it.holder, Holder::Region(region) if state.region(region).open)
+                && self.writes.binary_search(&it.number).is_ok()
+                && it.number <= last
+                && !own.contains(&it.number)
+                && self.seen(state, spot.branch, &it.name) != state.variable(spot.branch, &it.name)
+        });
+        lost.next().map(|it| &*it.name)
     }
 
     /// The values after these writes are undone: each variable has the value of the newest other

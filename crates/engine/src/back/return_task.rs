@@ -305,7 +305,7 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
         let message = "the branches have crossed, so none of them can be kept";
         ctx.warn(SIBLINGS_ENDED, None, message.to_owned());
     }
-    let plan = plan_straight_back(ctx, back);
+    let plan = plan_straight_back(ctx, back, &given);
     let undone =
         way.undone(ctx.state(), way_in.outside).into_iter().chain(way_in.undone(ctx.state()));
     // A flow that goes straight back keeps the way, with its flags.
@@ -426,7 +426,11 @@ fn tasks_beside(state: &Instance, task: LocalId) -> Vec<LocalId> {
 }
 
 /// The plan for the next submit, if the flow shall go straight back and this is possible.
-fn plan_straight_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) -> Option<StraightBack> {
+fn plan_straight_back(
+    ctx: &mut Ctx<'_>,
+    back: &GoBack<'_>,
+    given: &GivenBack,
+) -> Option<StraightBack> {
     if !back.straight_back {
         return None;
     }
@@ -451,13 +455,17 @@ fn plan_straight_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) -> Option<StraightBa
     } else {
         None
     };
-    if let Some(why) = why {
-        straight_back::warn(ctx, from, why);
+    // A rejected task has ended, and asks everybody again.
+    let task = back.item.and_then(|item| Some((ctx.state().item(item)?.0, item)));
+    let keeps_votes = task.is_some_and(|it| !ctx.state().votes_of(it.0).is_empty());
+    let last = path.last().filter(|_| !keeps_votes).map_or(u32::MAX, |it| it.written);
+    let lost = || given.lost_behind(ctx.state(), spot, last);
+    let lost = || lost().map(|it| format!("{it} is restored, and a later step had set it"));
+    if let Some(why) = why.map(str::to_owned).or_else(lost) {
+        straight_back::warn(ctx, from, &why);
         return None;
     }
-    // A rejected task has ended, and asks everybody again.
-    let vote = back.item.and_then(|item| {
-        let (id, _) = ctx.state().item(item)?;
+    let vote = task.and_then(|(id, item)| {
         Some(approval::interrupted(ctx.state().task(id)?, item, back.operator))
     });
     Some(straight_back::plan(ctx, spot, vote))

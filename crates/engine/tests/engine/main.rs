@@ -75,6 +75,8 @@ mod scripts_as_lines;
 mod appeals;
 mod unheard;
 mod her_request;
+mod undone_refusals;
+mod restored_values;
 mod cards;
 mod probes;
 mod receivers;

@@ -1,0 +1,52 @@
+//! A return that restores variables keeps no step whose result it has erased, and erases none of a step that stays.
+
+use crate::one_account::Family;
+
+/// The flow is at `c`, which comes straight back from `a`. `b` lies between them.
+fn at_c(b: &str, work: &str) -> Family {
+    let process = format!(
+        "start s -> a\nuser a who=ann back.restore=true -> b\n{b} -> c
+        user c who=cfo back.resubmit=straight_back -> x\nxor x -> ceo [= big = true], pay default
+        user ceo who=ceo +guarded=amount -> pay\njob pay pays=true -> e\nend e"
+    );
+    let mut family = Family::start(&process, "start s -> e\nend e");
+    family.caller(&format!("complete a user=ann $note=1{work}"));
+    assert_eq!(family.state(), "c");
+    family
+}
+
+#[test]
+fn a_step_whose_result_is_restored_is_done_again() {
+    for (b, work) in [
+        ("eval b do==amount>50 result=big", ""),
+        ("job b", "; activate b; complete-job b $big=true"),
+        ("user b who=bob", "; complete b user=bob $big=true"),
+    ] {
+        let mut family = at_c(b, work);
+        let told = family.caller("return c user=cfo to=a");
+        assert!(told.contains("big is restored, and a later step had set it"), "{told}");
+        family.caller(&format!("complete a user=ann{work}; complete c user=cfo"));
+        assert_eq!(family.state(), "ceo", "{b}");
+    }
+}
+
+#[test]
+fn what_the_task_itself_had_set_does_not_keep_it_from_going_straight_back() {
+    let mut family = at_c("user b who=bob", "; complete b user=bob");
+    for _ in 0..2 {
+        family.caller("return c user=cfo to=a; complete a user=ann $note=2");
+        assert_eq!(family.state(), "c");
+    }
+}
+
+#[test]
+fn a_task_before_the_target_keeps_what_it_set_on_its_way_straight_back() {
+    let process = "start s -> a\nuser a who=ann -> b\nuser b who=bob back.restore=true -> c
+        user c who=cfo back.resubmit=straight_back -> x\nxor x -> ceo [= big = true], e default
+        user ceo who=ceo -> e\nend e";
+    let mut family = Family::start(process, "start s -> e\nend e");
+    family.caller("complete a user=ann; complete b user=bob; return c user=cfo to=a");
+    family.caller("complete a user=ann $big=true; return c user=cfo to=b");
+    family.caller("complete b user=bob; complete c user=cfo");
+    assert_eq!(family.state(), "ceo");
+}

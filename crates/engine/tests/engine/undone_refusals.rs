@@ -1,0 +1,111 @@
+//! A refusal outlasts what other people undo, up to the next new submit.
+
+use crate::one_account::Family;
+
+const PAY: &str = "job pay pays=true -> e\nend e outcome=paid";
+const MANAGER: &str = "start s -> m\nuser m who=max +guarded=amount";
+const STOPPED: &str = "l lacks the approval, because it has refused and was left out";
+
+/// Law is asked on a condition, and the lines read its refusal only behind finance.
+fn review(condition: &str, guard: &str, on: &str) -> String {
+    format!(
+        "xor x0 -> l [= {condition}], f default\nuser l who=law {guard} -> f\nuser f who=fay -> x
+        xor x -> no [= decisions.l = \"reject\"], {on} default\nend no outcome=no rejected"
+    )
+}
+
+/// Law has refused, in the process itself or in a call.
+struct Request {
+    family: Family,
+    is_called: bool,
+}
+
+impl Request {
+    fn refused(condition: &str, guard: &str, is_called: bool) -> Self {
+        let called =
+            format!("start s -> x0\n{}\nend e outcome=approved", review(condition, guard, "e"));
+        let caller = match is_called {
+            true => format!("{MANAGER} -> c\nCALL\nflow c -> pay\n{PAY}"),
+            false => format!("{MANAGER} -> x0\n{}\n{PAY}", review(condition, guard, "pay")),
+        };
+        let mut request = Self { family: Family::start(&caller, &called), is_called };
+        request.family.members[0].may_stop = true;
+        request.family.caller("complete m user=max $terms=1 $risky=true");
+        request.review("complete l user=law decision=reject");
+        request
+    }
+
+    fn review(&mut self, act: &str) {
+        let told = if self.is_called { self.family.child(act) } else { self.family.caller(act) };
+        assert!(!told.starts_with('!'), "{told}");
+    }
+
+    /// The state after a second round without law.
+    fn second_round(mut self, change: &str) -> String {
+        self.family.caller(&format!("complete m user=max {change}"));
+        self.family.members.last_mut().unwrap().may_stop = true;
+        self.review("complete f user=fay");
+        let last = self.family.members.last().unwrap().instance.incidents().values().next();
+        last.map_or_else(|| self.family.state(), |it| it.message.clone())
+    }
+}
+
+#[test]
+fn a_return_does_not_route_a_request_away_from_a_refusal() {
+    for is_called in [false, true] {
+        for (condition, guard, change) in [
+            ("amount > 50", "+guarded=terms", "$amount=10"),
+            ("risky", "+guarded=amount", "$risky=false"),
+            ("risky", "", "$risky=false"),
+        ] {
+            let mut request = Request::refused(condition, guard, is_called);
+            request.review("return f user=fay to=m");
+            let state = request.second_round(change);
+            assert!(state.contains(STOPPED), "{is_called} {condition} {guard}: {state}");
+        }
+    }
+}
+
+#[test]
+fn a_new_value_that_the_node_guards_frees_the_request() {
+    for is_called in [false, true] {
+        let mut request = Request::refused("amount > 50", "+guarded=amount", is_called);
+        request.review("return f user=fay to=m");
+        assert_eq!(request.second_round("$amount=10"), "pay", "{is_called}");
+    }
+}
+
+#[test]
+fn a_new_submit_is_a_new_request() {
+    for is_called in [false, true] {
+        let mut request = Request::refused("amount > 50", "+guarded=terms", is_called);
+        request.review("return f user=fay to=initiator");
+        request.family.caller("complete s user=ines $amount=10");
+        assert_eq!(request.second_round(""), "pay", "{is_called}");
+    }
+}
+
+#[test]
+fn the_reject_of_another_that_sends_the_request_back_is_such_a_return() {
+    let review = review("amount > 50", "+guarded=terms", "pay").replace("fay", "fay +onReject=m");
+    let mut family =
+        Family::start(&format!("{MANAGER} -> x0\n{review}\n{PAY}"), "start s -> e\nend e");
+    family.members[0].may_stop = true;
+    family.caller("complete m user=max; complete l user=law decision=reject");
+    family.caller("complete f user=fay decision=reject; complete m user=max $amount=10");
+    family.caller("complete f user=fay");
+    assert!(family.state().contains(STOPPED), "{}", family.state());
+}
+
+#[test]
+fn the_move_that_the_incident_names_lets_the_node_decide() {
+    for (word, wanted) in [("approve", "pay"), ("reject", "rejected no")] {
+        let mut request = Request::refused("amount > 50", "+guarded=terms", false);
+        request
+            .review("return f user=fay to=m $amount=10; complete m user=max; complete f user=fay");
+        assert!(request.family.state().contains("reroute the instance to l,"));
+        request.review("reroute to=l user=root groups=admin reason=so");
+        request.review(&format!("complete l user=law decision={word}; complete f user=fay"));
+        assert_eq!(request.family.state(), wanted);
+    }
+}
