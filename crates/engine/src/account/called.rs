@@ -427,7 +427,12 @@ fn overwritten(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         let mut handed = calls::handed(ctx.model, visit.element, name);
         handed.retain(|it| calls::is_guarded_or_ruled(there, it));
         let own = |it: &str| there.state().variable(Instance::ROOT_BRANCH, it);
-        !handed.is_empty() && handed.iter().all(|it| own(it).is_some() && own(it) == now.get(&**it))
+        // What the instance has taken back comes back as null.
+        let is_alike = |it: &String| match now.get(&**it) {
+            Some(Value::Null) => own(it).is_none_or(|it| *it == Value::Null),
+            given => given.is_some() && own(it) == given,
+        };
+        !handed.is_empty() && handed.iter().all(is_alike)
     };
     let mut results = rests::changed(state, spot.branch, visit.gave, 0);
     results.retain(|it| {

@@ -16,7 +16,7 @@ use super::{
     Entry, Point, calls, can_reach, choices, rests, still_to_come, tokens, waivers, way, weight,
 };
 use crate::approval::earlier_call::{self, Shared};
-use crate::approval::lost_refusals::{is_undone_by_engine, refuses};
+use crate::approval::lost_refusals::{is_going_back, is_undone_by_engine, refuses};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -129,11 +129,6 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
         it.undone_at > account.submitted_at() && (it.is_undone_by_engine || it.ends_with_refusal)
     });
     found
-}
-
-/// False for a move of an administrator, which waives, and for a line back, which the file draws.
-fn is_going_back(operation: UndoneBy) -> bool {
-    matches!(operation, UndoneBy::Back(kind) if !kind.is_of_administrator())
 }
 
 /// True if a person has undone the decision of somebody else.

@@ -35,6 +35,7 @@ pub(crate) mod elsewhere;
 pub(crate) mod open_work;
 pub(crate) mod debts;
 mod dropped;
+pub(crate) mod objections;
 mod earlier_rounds;
 pub(crate) mod recount;
 pub(crate) mod last_check;

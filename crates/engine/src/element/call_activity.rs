@@ -6,7 +6,7 @@ use bpmn::{Binding, CallActivity, ElementIndex};
 use expr::Value;
 
 use super::{boundary_event, compensation, io_mapping, repetition};
-use crate::account::{rests, words};
+use crate::account::{called, rests, words};
 use crate::back;
 use crate::command::{DefinitionRef, Variables};
 use crate::ctx::{Automatism, Ctx, Move};
@@ -18,7 +18,9 @@ use crate::event::{
 use crate::flow::region;
 use crate::flow::signal::{self, Origin};
 use crate::flow::throw::{self, Kind, Thrown};
-use crate::instance::{Call, DECISION, OUTCOME_VARIABLES};
+use crate::instance::{
+    ActivityState, Call, DECISION, Holder, Instance, OUTCOME_VARIABLES, Occasion, kept,
+};
 use crate::key::LocalId;
 use crate::library::Pick;
 
@@ -221,7 +223,7 @@ fn finished(ctx: &mut Ctx<'_>, id: LocalId, outcome: &Outcome, variables: &Varia
     // with the call.
     let mut back = match (ctx.results_stay_local(element), rules.all_out) {
         (true, _) => mapped_from,
-        (false, true) => variables.clone(),
+        (false, true) => handed_back(ctx, id, variables),
         (false, false) => Variables::new(),
     };
     let outputs = evaluate::mappings_over(ctx, &seen, &rules.outputs);
@@ -252,6 +254,32 @@ fn finished(ctx: &mut Ctx<'_>, id: LocalId, outcome: &Outcome, variables: &Varia
     close(ctx, id);
     ctx.bring(branch, element, &back);
     ctx.push(Move::Leave { branch, element });
+}
+
+/// What a call hands back by name. If its instance was opened again, and has taken back a value that the caller has
+/// from it, that is null now. What it has only received is no write, which would keep a return from restoring it.
+fn handed_back(ctx: &Ctx<'_>, id: LocalId, variables: &Variables) -> Variables {
+    let (state, mut back) = (ctx.state(), variables.clone());
+    let Some(open) = state.activity(id) else { return back };
+    let ActivityState::Call(Call { child: Some(child), .. }) = &open.state else { return back };
+    let now = |name: &str| state.variable(open.branch, name);
+    called::inside(ctx, *child, |there| {
+        let there = there.state();
+        if ctx.model.gives_back() {
+            back.retain(|name, value| {
+                there.has_changed_since_start(name) || now(name) != Some(value)
+            });
+        }
+        let undone = there.account().changes_since(0).filter(|it| {
+            it.occasion == Occasion::Undo && it.holder == Holder::Region(Instance::ROOT_REGION)
+        });
+        for (name, lost) in undone.flat_map(|it| &it.before) {
+            if !variables.contains_key(name) && lost.is_some() && now(name).map(kept) == *lost {
+                back.insert(name.clone(), Value::Null);
+            }
+        }
+    });
+    back
 }
 
 /// A call hands back only what it has changed. Otherwise its old copy would undo what others have
@@ -286,7 +314,7 @@ fn results(ctx: &mut Ctx<'_>, id: LocalId, variables: &Variables) {
     let activity = ctx.state().activity(id).expect("the caller has seen that it is open");
     let (branch, element) = (activity.branch, activity.element);
     let bpmn::ElementKind::CallActivity(rules) = &ctx.element(element).kind else { return };
-    let mut back = if rules.all_out { variables.clone() } else { Variables::new() };
+    let mut back = if rules.all_out { handed_back(ctx, id, variables) } else { Variables::new() };
     for mapping in &rules.outputs {
         let mapped = evaluate::mappings_over(ctx, variables, std::slice::from_ref(mapping));
         back.extend(mapped.unwrap_or_default());

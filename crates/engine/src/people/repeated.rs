@@ -9,7 +9,7 @@ use bpmn::{Approval, Dedupe, ElementIndex, ElementKind, FieldAccess, Mode, Veto}
 use super::earlier_work::{self, Passed};
 use super::{Desk, UnitSpec, said_since};
 use crate::account::words::EVERY;
-use crate::account::{calls, rests};
+use crate::account::{calls, choices, objections, rests};
 use crate::approval::vote::has_veto;
 use crate::back::rules_of;
 use crate::command::Variables;
@@ -110,10 +110,12 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
         return None;
     }
     let earlier = vote.map_or(found.element(), |it| it.element);
-    if !rules.guarded.is_empty() && may_show_other_values(desk, rules, earlier) {
+    let vote = vote.map_or(first.revision, |it| it.revision);
+    let has_vote = |it: &&Passed<'_>| it.visit.decided.iter().any(|it| it.revision == vote);
+    let may_be_step = passed.iter().find(has_vote).is_some_and(|it| !it.visit.steps.is_empty());
+    if !rules.guarded.is_empty() && may_show_other_values(desk, rules, earlier, may_be_step) {
         return None;
     }
-    let vote = vote.map_or(first.revision, |it| it.revision);
     let changed = rests::changed(state, desk.branch, vote, vote);
     let is_unchanged = !changed.iter().any(|it| {
         rests::guards(desk.ctx, desk.element, &it.name)
@@ -121,6 +123,7 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
                 && it.is_by_initiator
                 && rests::saw(desk.ctx, desk.element, it))
     });
+    let is_opposed = is_opposed || objections::has_objected(desk.ctx, person, vote);
     (is_unchanged && !is_opposed && !is_used_up(desk, vote)).then_some(*found)
 }
 
@@ -135,16 +138,28 @@ fn is_used_up(desk: &Desk<'_, '_>, vote: u64) -> bool {
 
 /// True if an earlier task may not have shown what this one guards: it hid some of that, its mappings have decided
 /// what became of its values, it was about one item of a guarded list, or one of the two has a local variable under a guarded name.
-fn may_show_other_values(desk: &Desk<'_, '_>, rules: &Approval, earlier: ElementIndex) -> bool {
-    let (ctx, rights) = (desk.ctx, &rules_of(desk.ctx, earlier).fields);
+/// A temporary step also hides what its author could not see.
+fn may_show_other_values(
+    desk: &Desk<'_, '_>,
+    rules: &Approval,
+    earlier: ElementIndex,
+    may_be_step: bool,
+) -> bool {
+    let ctx = desk.ctx;
+    let hiding = if may_be_step { choices::all(ctx).collect() } else { vec![earlier] };
+    let rights = Vec::from_iter(hiding.into_iter().map(|it| &rules_of(ctx, it).fields));
     let guards = |name: &str| rests::guards(ctx, desk.element, name);
     let was_hidden = |name: &str| {
-        rights.access(name) == FieldAccess::Hidden
+        rights.iter().any(|it| it.access(name) == FieldAccess::Hidden)
             && rules.fields.access(name) != FieldAccess::Hidden
             && (guards(name) || name.split_once('.').is_some_and(|(table, _)| guards(table)))
     };
     let variables = ctx.state().variables_seen(desk.branch);
-    let columns = rights.named.keys().filter(|it| it.contains('.')).map(String::as_str);
+    let columns = rights
+        .iter()
+        .flat_map(|it| it.named.keys())
+        .filter(|it| it.contains('.'))
+        .map(String::as_str);
     let is_shared = |scope: &ElementIndex| {
         ctx.element(*scope).extras().repeat.is_none()
             && [earlier, desk.element].iter().all(|it| ctx.model.around(*it).any(|it| it == *scope))

@@ -40,6 +40,37 @@ fn what_the_task_itself_had_set_does_not_keep_it_from_going_straight_back() {
 }
 
 #[test]
+fn a_call_that_is_opened_again_hands_back_what_it_has_taken_away() {
+    let caller = "start s -> c\nCALL\nflow c -> x
+        xor x -> cfo [= calledOutcomeClass = \"rejected\"], y default\nuser cfo who=cfo -> no
+        xor y -> plain [= bonus = null], extra default
+        job plain -> e\njob extra -> e\nend e outcome=paid\nend no outcome=no rejected";
+    let called = "start s -> a\nuser a who=ann back.restore=true -> b
+        user b who=bob +guarded=bonus -> e\nend e";
+    for (again, wanted) in [("", "plain"), ("$bonus=9000", "extra")] {
+        let mut family = Family::start(caller, called);
+        family.child("complete a user=ann $bonus=9000; complete b user=bob decision=reject");
+        family.caller("return cfo user=cfo to=a");
+        family.child(&format!("complete a user=ann {again}; complete b user=bob"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_call_beside_the_way_does_not_write_what_it_has_only_received() {
+    let caller = "start s -> p\nand p -> a, m\nuser a who=ann back.restore=true -> b
+        user b who=bob -> j\nuser m who=max -> c\nCALL\nflow c -> j\nand j -> x
+        xor x -> big [= amount > 500], small default\njob big -> e\njob small -> e\nend e";
+    for (sent, wanted) in [("", "small"), ("$amount=800", "big")] {
+        let mut family = Family::start(caller, "start s -> l\nuser l who=law -> e\nend e");
+        family.caller("complete a user=ann $amount=900; complete m user=max");
+        family.child(&format!("complete l user=law {sent}"));
+        family.caller("return b user=bob to=a; complete a user=ann; complete b user=bob");
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
 fn a_task_before_the_target_keeps_what_it_set_on_its_way_straight_back() {
     let process = "start s -> a\nuser a who=ann -> b\nuser b who=bob back.restore=true -> c
         user c who=cfo back.resubmit=straight_back -> x\nxor x -> ceo [= big = true], e default

@@ -198,3 +198,17 @@ fn an_approval_that_counts_again_is_no_work_that_forbids_a_retract() {
     family.caller("complete a user=tom; complete b user=cfo; retract b user=cfo");
     assert_eq!(family.state(), "b");
 }
+
+#[test]
+fn a_temporary_step_does_not_count_for_what_its_author_has_hidden() {
+    for (access, wanted) in [("hidden", "b"), ("read", "pay")] {
+        let process = format!(
+            "start s -> m\nuser m who=max field=amount:{access} -> a\nuser a who=al -> b
+            user b who=ann +guarded=amount +dedupe=all -> pay\njob pay -> e\nend e"
+        );
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.caller("insert after=a who=ann user=max; complete m user=max; complete a user=al");
+        family.caller("complete #8 user=ann");
+        assert_eq!(family.state(), wanted);
+    }
+}

@@ -1,5 +1,7 @@
 //! A refusal outlasts what other people undo, up to the next new submit.
 
+use engine::IncidentCode;
+
 use crate::one_account::Family;
 
 const PAY: &str = "job pay pays=true -> e\nend e outcome=paid";
@@ -95,6 +97,75 @@ fn the_reject_of_another_that_sends_the_request_back_is_such_a_return() {
     family.caller("complete f user=fay decision=reject; complete m user=max $amount=10");
     family.caller("complete f user=fay");
     assert!(family.state().contains(STOPPED), "{}", family.state());
+}
+
+/// Ann has approved at `a`, and has her say again at `v`, in the process itself or in a call. Cy approves there in the
+/// second round.
+fn after_her_word(head: &str, behind: &str, is_called: bool, act: &str) -> Family {
+    let vote = "user v who=ann,cy +onReject=previous";
+    let step = if is_called { "c\nCALL\nflow c".to_owned() } else { format!("v\n{vote}") };
+    let caller = format!(
+        "{head}\nstart s -> a\nuser a who=ann -> m\nuser m who=max -> {step} -> {behind}\n{PAY}"
+    );
+    let family = Family::start(&caller, &format!("start s -> v\n{vote} -> e\nend e"));
+    let mut request = Request { family, is_called };
+    request.family.caller("complete a user=ann; complete m user=max");
+    request.review(act);
+    request.family.caller("complete m user=max");
+    request.review("complete v user=cy");
+    request.family
+}
+
+#[test]
+fn an_older_approval_is_not_repeated_for_somebody_who_has_objected_since() {
+    let own = "d\nuser d who=ann +guarded=amount +dedupe=all -> pay";
+    for is_called in [false, true] {
+        for (act, wanted) in [
+            ("complete v user=ann decision=reject", "d"),
+            ("return v user=ann to=m", "d"),
+            ("complete v user=cy decision=reject", "pay"),
+            ("return v user=cy to=m", "pay"),
+        ] {
+            let state = after_her_word("", own, is_called, act).state();
+            assert_eq!(state, wanted, "{is_called} {act}");
+        }
+    }
+}
+
+#[test]
+fn a_rule_counts_no_approval_of_somebody_who_has_refused_since() {
+    for is_called in [false, true] {
+        for (person, is_stopped) in [("ann", true), ("cy", false)] {
+            let act = format!("complete v user={person} decision=reject");
+            let family =
+                after_her_word("rule id=r kind=approval people=ann", "pay", is_called, &act);
+            let mut incidents = family.members[0].instance.incidents().values();
+            let is_broken = incidents.any(|it| it.code == IncidentCode::RuleBroken);
+            assert_eq!(is_broken, is_stopped, "{is_called} {person}");
+        }
+    }
+}
+
+#[test]
+fn time_does_not_approve_what_a_reject_has_sent_back() {
+    let task = "user b who=bob deadline=PT1H/pass";
+    for is_called in [false, true] {
+        for (back, is_stopped) in [("m", true), ("initiator", false)] {
+            let task = format!("{task} +onReject={back}");
+            let step = if is_called { "c\nCALL\nflow c".to_owned() } else { format!("b\n{task}") };
+            let caller = format!("{MANAGER} -> {step} -> pay\n{PAY}");
+            let called = format!("start s -> b\n{} -> e\nend e", task.replace("=m", "=previous"));
+            let mut request = Request { family: Family::start(&caller, &called), is_called };
+            request.family.caller("complete m user=max");
+            request.review("complete b user=bob decision=reject");
+            if back == "initiator" {
+                request.family.caller("complete s user=ines");
+            }
+            request.family.caller("complete m user=max");
+            request.review("wait 3600001");
+            assert_eq!(request.family.state() != "pay", is_stopped, "{is_called} {back}");
+        }
+    }
 }
 
 #[test]

@@ -8,7 +8,7 @@ use expr::Value;
 use super::force::{Binding, Force};
 use super::reach::{self, Stake};
 use super::refusal_path;
-use super::votes::{Cast, Evidence, Moment};
+use super::votes::{Cast, Evidence, Refusal};
 use crate::account::{Point, can_approve, still_to_come, way};
 use crate::back::rules_of;
 use crate::command::Variables;
@@ -212,8 +212,8 @@ impl Case<'_> {
                 && people(it).any(|one| people(approval).any(|other| is_same_name(&one, &other)))
                 && moment(it) > moment(approval)
         };
-        let has_refused = |(by, at): &(String, Moment)| {
-            is_same_name(by, &approval.counted.by) && *at > moment(approval)
+        let has_refused = |it: &Refusal| {
+            is_same_name(&it.by, &approval.counted.by) && it.follows(&approval.counted)
         };
         let file = self.of.file.as_ref().filter(|_| self.of.origin.is_none());
         let is_spent = file.is_some_and(|it| approval.spent_in.contains(&it.key));

@@ -11,15 +11,14 @@ use expr::Value;
 use super::force::{Force, of_process};
 use super::reach::Stake;
 use crate::account::weight::Weight;
-use crate::account::{self, called, rests, weight, words};
+use crate::account::{self, called, objections, rests, weight, words};
+use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::rules_of;
 use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate::INITIATOR;
 use crate::directory::Directory;
-use crate::event::{
-    Automatic, BackKind, Capacity, CountedVote, Done, RuleWaived, UndoneBy, VoteNoted, VotePart,
-};
+use crate::event::{Automatic, Capacity, CountedVote, Done, RuleWaived, VoteNoted, VotePart};
 use crate::instance::{Carried, Instance, ItemState, Measure, Task, Transition, kept};
 use crate::key::{Key, LocalId, Millis};
 use crate::{RETURN, approval, is_same_name, people};
@@ -44,15 +43,30 @@ pub(super) struct Cast {
 }
 
 /// The time and the revision of a decision.
-pub(super) type Moment = (Millis, u64);
+type Moment = (Millis, u64);
+
+/// Who has refused when.
+pub(super) struct Refusal {
+    pub(super) by: String,
+    moment: Moment,
+    /// The called instance, if its call is undone. The revision is then that of its caller.
+    undone_call: Option<Key>,
+}
+
+impl Refusal {
+    pub(super) fn follows(&self, vote: &CountedVote) -> bool {
+        let is_of_later_call = self.undone_call.is_some_and(|it| vote.instance > it);
+        self.moment > (vote.at, if is_of_later_call { u64::MAX } else { vote.vote })
+    }
+}
 
 /// The decisions and waivers of a family that still hold.
 #[derive(Default)]
 pub(super) struct Evidence {
     pub(super) casts: Vec<Cast>,
     pub(super) waivers: Vec<Arc<RuleWaived>>,
-    /// Who has refused when, outside of runs and without a retract, even if others have decided the node since.
-    pub(super) refusals: Vec<(String, Moment)>,
+    /// The refusals outside of runs and without a retract, even if others have decided the node since.
+    pub(super) refusals: Vec<Refusal>,
     /// True if `onSelf` has counted a place of the initiator as approved.
     pub(super) has_own_skip: bool,
 }
@@ -105,22 +119,16 @@ impl Evidence {
             self.casts
                 .extend(casts.map(|it| Cast { is_of_another_run: is_apart(open.branch), ..it }));
         }
-        let refusals = state.decisions().iter().filter(|it| {
-            it.decision.as_deref().is_some_and(crate::is_refusal)
-                && it
-                    .undone
-                    .as_ref()
-                    .is_none_or(|it| it.operation != UndoneBy::Back(BackKind::Retract))
-                && ctx.model.around(it.element).all(|it| ctx.element(it).extras().repeat.is_none())
-                && !is_apart(Instance::ROOT_BRANCH)
-        });
-        self.refusals.extend(refusals.map(|it| (it.operator.clone(), (it.at, it.revision))));
+        let standing = called::instances(ctx);
+        if !is_apart(Instance::ROOT_BRANCH) {
+            self.add_refusals(ctx, |child| standing.iter().all(|it| it.0 != child));
+        }
         let is_unchanged = |(name, then): (&Arc<str>, &Value)| {
             of_process(state, name).map_or(Value::Null, kept) == *then
         };
         let waivers = state.account().rules().into_iter().flat_map(|it| &it.waivers);
         self.waivers.extend(waivers.filter(|it| it.data.iter().all(is_unchanged)).cloned());
-        for (child, call) in called::instances(ctx).into_iter().filter(|it| Some(it.0) != read) {
+        for (child, call) in standing.into_iter().filter(|it| Some(it.0) != read) {
             called::inside(ctx, child, |there| {
                 let (own, known) = (there.state(), self.casts.len());
                 self.add(there, force, (None, is_apart(call.branch)), None);
@@ -131,6 +139,30 @@ impl Evidence {
             });
         }
     }
+
+    /// Adds the refusals of an instance, and those in its calls that are undone.
+    fn add_refusals(&mut self, ctx: &Ctx<'_>, is_undone: impl Fn(Key) -> bool) {
+        let mut add = |vote: &Transition, revision, undone_call| {
+            let (by, moment) = (vote.operator.clone(), (vote.at, revision));
+            self.refusals.push(Refusal { by, moment, undone_call });
+        };
+        for vote in ctx.state().decisions() {
+            if refuses(vote) && !is_retracted(vote) && is_single(ctx, vote.element) {
+                add(vote, vote.revision, None);
+            }
+        }
+        let calls = objections::calls(ctx).into_iter();
+        for call in calls.filter(|it| is_undone(it.child) && is_single(ctx, it.call)) {
+            for vote in objections::refusals_in(ctx, call.child, is_single) {
+                add(&vote, call.at, Some(call.child));
+            }
+        }
+    }
+}
+
+/// False in the runs of a repeated activity.
+fn is_single(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    ctx.model.around(node).all(|it| ctx.element(it).extras().repeat.is_none())
 }
 
 fn is_own_skip(done: &Done) -> bool {
