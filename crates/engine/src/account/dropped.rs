@@ -1,30 +1,34 @@
 //! When the flow goes back, the lines choose again, with the present values. Somebody may have changed an unguarded
 //! one. If the engine has gone back by itself, that does not take away a node that guards another change.
 //!
-//! A refusal outlasts whatever the engine or another person undoes, up to the next new submit. Its node is taken away
-//! only by a choice that has read a new value which is guarded or computed, and not while all that it guards is as it
-//! was.
+//! A refusal outlasts whatever the engine or another person undoes, and a guard's also its own way back, up to the
+//! next new submit. Its node is taken away only by a choice that has read a new value which is guarded or computed,
+//! and not while all that it guards is as it was.
+
+mod reasons;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, FlowIndex, Mode, SubProcessKind};
+use bpmn::{ElementIndex, ElementKind, Mode, SubProcessKind};
 use expr::Value;
 
+use super::objections::{self, Called};
 use super::recount::Retry;
 use super::{
-    Entry, Point, calls, can_reach, choices, rests, still_to_come, tokens, waivers, way, weight,
+    Entry, Point, called, calls, can_reach, choices, rests, still_to_come, tokens, waivers,
 };
 use crate::approval::earlier_call::{self, Shared};
-use crate::approval::lost_refusals::{is_going_back, is_undone_by_engine, refuses};
+use crate::approval::lost_refusals::{is_going_back, is_retracted, is_undone_by_engine, refuses};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate;
 use crate::event::{Automatic, BackKind, DebtKind, UndoneBy};
-use crate::flow::route;
-use crate::instance::{DECISION, Instance, Transition, Visit, is_digest};
-use crate::{element, model};
+use crate::instance::{Instance, Transition, Visit};
+use crate::model;
+use reasons::{
+    author, author_or_callers, firm_changes, is_firm, is_turned_by, reasons, reasons_since,
+};
 
 /// The id of a debt that comes from an earlier instance of the same call.
 pub(super) const OF_EARLIER_CALL: u64 = 1;
@@ -60,15 +64,12 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
             node,
             id: say.undone_at,
             loose: loose_changes(ctx, node, say),
-            reasons: say.ends_with_refusal.then(|| {
-                let since = opened_at(ctx, node, say);
-                let changed = rests::changed(state, Instance::ROOT_BRANCH, since, 0).into_iter();
-                let changed = changed.map(|it| (author(ctx, &it.name), it.name));
-                reasons(ctx, node, changed.collect(), firm_changes(ctx, since))
-            }),
+            reasons: say
+                .ends_with_refusal
+                .then(|| reasons_since(ctx, node, guards(ctx, node), opened_at(ctx, node, say))),
         })
     });
-    let found = own.chain(of_earlier_call(ctx)).filter_map(|undone| {
+    let found = own.chain(refused_calls(ctx)).chain(of_earlier_call(ctx)).filter_map(|undone| {
         let (node, id, mut names) = (undone.node, undone.id, undone.loose);
         names.retain(|it| may_turn(ctx, node, it));
         let has_refused = undone.reasons.is_some();
@@ -79,7 +80,7 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
                 || undone.reasons.is_some_and(|it| !is_turned_by(ctx, node, &it))
         };
         let is_owed = ((is_left_out(ctx, node) && is_lost())
-            || (is_same && has_found_nobody(ctx, node)))
+            || (is_same && has_asked_nobody(ctx, node)))
             && !state.account().is_passed_over_since(node, id)
             && !waivers::covers(ctx, DebtKind::Decision, id);
         let reason = (has_refused && names.is_empty()).then(|| {
@@ -125,18 +126,76 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
             found.insert(vote.element, say);
         }
     }
-    found.retain(|_, it| {
+    found.retain(|node, it| {
+        let is_left_over = || {
+            objections::unanswered_at(ctx, *node)
+                .iter()
+                .any(|vote| state.decisions().contains(vote) && is_last_word(ctx, vote))
+        };
+        if account.has_refusal() && !it.ends_with_refusal && is_left_over() {
+            (it.has_refusal, it.ends_with_refusal) = (true, true);
+        }
         it.undone_at > account.submitted_at() && (it.is_undone_by_engine || it.ends_with_refusal)
     });
     found
 }
 
-/// True if a person has undone the decision of somebody else.
-fn is_undone_by_other(vote: &Transition) -> bool {
-    let undone = vote.undone.as_ref().filter(|it| is_going_back(it.operation));
-    undone
-        .and_then(|it| it.operator.as_deref())
-        .is_some_and(|it| !it.is_empty() && it != vote.operator)
+/// The calls that were undone since the last new submit, with a refusal as the last word of a node in them.
+fn refused_calls(ctx: &Ctx<'_>) -> Vec<Undone> {
+    let account = ctx.state().account();
+    if account.cut_at() == 0 {
+        return Vec::new();
+    }
+    let mut calls = objections::calls(ctx);
+    calls.retain(|it| it.began_at >= account.submitted_at() && is_left_out(ctx, it.call));
+    let undone = |(it, guards): (Called, bool)| {
+        let reasons = Some(reasons_since(ctx, it.call, guards, it.began_at));
+        Undone { node: it.call, id: it.at, loose: BTreeSet::new(), reasons }
+    };
+    with_refusal(ctx, calls).into_iter().map(undone).collect()
+}
+
+/// For each call, the last of these instances with such a refusal, and whether its node guards values. A later
+/// instance answers a refusal as a later round does.
+fn with_refusal(ctx: &Ctx<'_>, calls: Vec<Called>) -> Vec<(Called, bool)> {
+    let (mut found, mut answered) = (BTreeMap::new(), BTreeSet::new());
+    for it in calls.into_iter().rev() {
+        let read = |there: &Ctx<'_>| {
+            let place = |vote: &Transition| {
+                let person = (rules_of(there, vote.element).mode != Mode::Any)
+                    .then(|| vote.operator.clone());
+                (it.call, there.element(vote.element).id.clone(), person)
+            };
+            let is_lost = |vote: &&Transition| {
+                let how = vote.undone.as_ref().map(|it| it.operation);
+                matches!(how, Some(UndoneBy::Back(BackKind::ByCaller | BackKind::ToCaller)))
+                    && (objections::undoer(vote).is_none() || outlasts_return(there, vote))
+                    && is_last_word(there, vote)
+                    && !answered.contains(&place(vote))
+            };
+            let votes = there.state().decisions();
+            let own = votes.iter().filter(is_lost).map(|it| guards(there, it.element));
+            let below = with_refusal(there, objections::calls(there)).into_iter().map(|it| it.1);
+            let guards = own.chain(below).max();
+            answered.extend(votes.iter().filter(|it| !is_retracted(it)).map(place));
+            guards
+        };
+        if let Some(guards) = called::inside(ctx, it.child, read).flatten() {
+            found.entry(it.call).or_insert((it, guards));
+        }
+    }
+    found.into_values().collect()
+}
+
+fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    !rules_of(ctx, node).guarded.is_empty()
+}
+
+/// True for a decision that another person has undone. If its node guards values, its own reject may have done that.
+fn outlasts_return(ctx: &Ctx<'_>, vote: &Transition) -> bool {
+    let counts =
+        |by: &str| by != vote.operator || (guards(ctx, vote.element) && !is_retracted(vote));
+    objections::undoer(vote).is_some_and(counts)
 }
 
 /// True for a refusal that was the last word of its node. It is not if the node, or somebody before it, has decided
@@ -146,7 +205,7 @@ fn is_last_word(ctx: &Ctx<'_>, vote: &Transition) -> bool {
         None | Some(UndoneBy::Ended(_) | UndoneBy::Back(BackKind::ByCaller)) => true,
         Some(_) => is_undone_by_engine(it),
     };
-    if !refuses(vote) || !(counts(&vote) || is_undone_by_other(vote)) {
+    if !refuses(vote) || !(counts(&vote) || outlasts_return(ctx, vote)) {
         return false;
     }
     let until = vote.undone.as_ref().map_or(u64::MAX, |it| it.revision);
@@ -173,127 +232,19 @@ fn is_last_word(ctx: &Ctx<'_>, vote: &Transition) -> bool {
         })
 }
 
-/// False for a variable that is only the word of a person.
-fn is_firm(ctx: &Ctx<'_>, name: &str) -> bool {
-    let state = ctx.state();
-    name != DECISION && (!state.was_set_by_person(name) || choices::is_guarded(ctx, name))
-}
-
-/// The other variables that have changed since a revision, as they were then.
-fn firm_changes(ctx: &Ctx<'_>, since: u64) -> Variables {
-    let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, since, 0).into_iter();
-    let firm = changed.filter(|it| is_firm(ctx, &it.name));
-    firm.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null))).collect()
-}
-
-/// Who has last changed a variable.
-#[derive(Clone, Copy, PartialEq)]
-enum Author {
-    Initiator,
-    OtherPerson,
-    NoPerson,
-}
-
-fn author(ctx: &Ctx<'_>, name: &str) -> Author {
-    let state = ctx.state();
-    match state.writer_of(name) {
-        Some(it) if it.is_submit || state.initiator() == Some(&it.person) => Author::Initiator,
-        _ if state.was_set_by_person(name) => Author::OtherPerson,
-        _ => Author::NoPerson,
-    }
-}
-
-/// The same, also if a caller has handed it in.
-fn author_or_callers(ctx: &Ctx<'_>, name: &str) -> Author {
-    let in_caller = |caller: &Ctx<'_>, call| {
-        let is_source = |source: &str| {
-            let made = caller.model.made_of(source);
-            made.iter().any(|it| calls::handed(caller.model, call, it).iter().any(|it| it == name))
-        };
-        let sources = caller.state().variables().into_keys().filter(|it| is_source(it));
-        let newest =
-            sources.map(|it| (caller.state().changed_at(&it), author_or_callers(caller, &it)));
-        newest.filter(|it| it.1 != Author::NoPerson).max_by_key(|it| it.0).map(|it| it.1)
-    };
-    match author(ctx, name) {
-        Author::NoPerson => weight::at_call(ctx, in_caller).flatten().unwrap_or(Author::NoPerson),
-        own => own,
-    }
-}
-
-/// The `firm` changes that can end the refusal of a node: what it guards, and what the initiator has changed. If it guards
-/// nothing, all of them can.
-fn reasons(
-    ctx: &Ctx<'_>,
-    node: ElementIndex,
-    changed: Vec<(Author, Arc<str>)>,
-    mut firm: Variables,
-) -> Variables {
-    if rules_of(ctx, node).guarded.is_empty() {
-        return firm;
-    }
-    let (own, mut others): (Vec<_>, Vec<_>) = changed.into_iter().partition(|(author, name)| {
-        *author == Author::Initiator
-            || ctx.model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false))
-    });
-    others.retain(|it| own.is_empty() || it.0 == Author::OtherPerson);
-    let [own, others] = [own, others]
-        .map(|names| BTreeSet::from_iter(names.iter().flat_map(|it| ctx.model.made_of(&it.1))));
-    firm.retain(|name, _| own.contains(&**name) || !others.contains(&**name));
-    firm
-}
-
-/// True if a node has passed for want of people, and nobody has decided there.
-fn has_found_nobody(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+/// True if a node has passed by a rule about its people, and nobody has decided there.
+fn has_asked_nobody(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let mut visits = ctx.state().visits_that_stand();
     visits.retain(|it| it.1.element == node);
-    let is_empty = |it: &Visit| it.done.iter().any(|it| it.automatic == Some(Automatic::Nobody));
-    !visits.is_empty() && visits.iter().all(|it| is_empty(it.1))
-}
-
-/// True if the new values of some variables have left a node out. Either a skip or lines would lead to it with the
-/// old ones, or nothing that could lead to it reads anything else.
-fn is_turned_by(ctx: &Ctx<'_>, node: ElementIndex, then: &Variables) -> bool {
-    let (state, definition) = (ctx.state(), ctx.model.definition());
-    let made = BTreeSet::from_iter(then.keys().flat_map(|it| ctx.model.made_of(it)));
-    // Nobody knows the earlier value of a local copy, or of a large variable.
-    let is_unknown = |name: &Arc<str>| match then.get(name) {
-        Some(value) => is_digest(value),
-        None => made.contains(&**name) && !state.variables().contains_key(name),
+    let is_empty = |it: &Visit| {
+        it.done.iter().any(|it| {
+            matches!(
+                it.automatic,
+                Some(Automatic::Nobody | Automatic::Initiator | Automatic::Repeated { .. })
+            )
+        })
     };
-    let lead_there = |flows: &[FlowIndex]| way::leads_to(definition, flows, node);
-    let mut has_only_these = Vec::new();
-    for (branch, index) in state.way() {
-        let (visit, read) = (&state.branch(branch).path[index], &mut Vec::new());
-        let (at, mut calls_beans, mut is_turned) = (visit.element, false, false);
-        let skips = rules_of(ctx, at).auto_skip.iter().chain(element::skip_of(ctx, branch, at));
-        for skip in skips.filter(|_| ctx.model.around(node).any(|it| it == at)) {
-            read.extend(ctx.model.read_by(skip));
-            calls_beans |= ctx.model.has_bean_call(skip);
-            is_turned |= evaluate::value_with(ctx, branch, skip, then) == Ok(Value::Bool(false))
-                && evaluate::value(ctx, branch, skip) != Ok(Value::Bool(false));
-        }
-        if let Some(choice) = choices::choice_of(visit)
-            && lead_there(&choices::would_take(ctx, branch, visit, None))
-        {
-            let old = Variables::from_iter(choice.inputs.clone().into_iter().chain(then.clone()));
-            let old = route::choose(ctx, branch, at, &old).ok().flatten();
-            read.extend(choices::read_at(ctx, at));
-            calls_beans |= ctx.model.lines_call_beans(at);
-            is_turned |= old.is_some_and(|mut it| {
-                it.flows.retain(|it| !choice.flows.contains(it));
-                lead_there(&it.flows)
-            });
-        }
-        let reads_these = read.iter().any(|it| made.contains(&***it));
-        if is_turned && reads_these && !calls_beans && !read.iter().copied().any(is_unknown) {
-            return true;
-        }
-        if calls_beans || !read.is_empty() {
-            has_only_these.push(!calls_beans && read.iter().all(|it| made.contains(&***it)));
-        }
-    }
-    !has_only_these.is_empty() && has_only_these.into_iter().all(|it| it)
+    !visits.is_empty() && visits.iter().all(|it| is_empty(it.1))
 }
 
 fn opened_at(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> u64 {
@@ -336,14 +287,18 @@ fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
             let since = rests::changed(there.state(), Instance::ROOT_BRANCH, vote.revision - 1, 0);
             let inside = since.into_iter().map(|it| (author(there, &it.name), it.name));
             let outside = changed.iter().map(|it| (author_or_callers(ctx, it), it.clone()));
-            reasons(ctx, node, outside.chain(inside).collect(), firm)
+            reasons(ctx, (node, guards(ctx, node)), outside.chain(inside).collect(), firm)
         };
         let (mut nodes, newer) = (BTreeMap::new(), decided.clone());
         for vote in there.state().decisions() {
             let node = earlier_call::same_node(there, vote.element, ctx);
-            let Some(node) = node.filter(|it| !newer.contains(it)) else { continue };
+            let is_open = |it: &ElementIndex| {
+                !newer.contains(it)
+                    || (refuses(vote) && objections::unanswered_at(ctx, *it).contains(vote))
+            };
+            let Some(node) = node.filter(is_open) else { continue };
             decided.insert(node);
-            let outlasts = if is_undone_by_other(vote) { shared.request } else { shared.round };
+            let outlasts = if outlasts_return(there, vote) { shared.request } else { shared.round };
             if outlasts && is_last_word(there, vote) {
                 nodes.insert(node, Some(reasons(node, vote)));
             } else if shared.round

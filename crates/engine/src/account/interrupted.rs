@@ -196,6 +196,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         last.is_some_and(|last| refusals::is_refused(ctx, last) && is_meanwhile(last.gave))
             || is_owed_in_call(ctx, it, *node, is_paid)
             || (is_paid && open_votes::has_reject(ctx, *node, it.at))
+            || (is_paid && !super::objections::unanswered_at(ctx, *node).is_empty())
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at)
                     && last.is_none_or(|last| last.number < visit)

@@ -1,60 +1,125 @@
-//! A person's no outlasts the step or call in which it was said. Their older approval does not speak for them again.
+//! A person's no outlasts the round or call in which it was said. Neither their older approval nor their silence
+//! speaks over it.
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, Mode};
 
 use super::called::inside;
-use crate::approval::lost_refusals::{is_retracted, refuses};
+use crate::approval::earlier_call::{self, Shared};
+use crate::approval::lost_refusals::{is_going_back, is_retracted, refuses};
+use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::{BackKind, UndoneBy};
-use crate::instance::{Doer, Transition};
-use crate::key::Key;
+use crate::instance::{Doer, Transition, Undoer};
+use crate::key::{Key, Millis};
 
-/// An instance that was called, whether that call still stands or not.
-pub(crate) struct Called {
-    pub(crate) child: Key,
-    pub(crate) call: ElementIndex,
-    /// The revision of the caller at which the call ended, or else began.
-    pub(crate) at: u64,
+/// The person whose return, reject or retract has undone a decision.
+pub(super) fn undoer(vote: &Transition) -> Option<&str> {
+    let undone = vote.undone.as_ref().filter(|it| is_going_back(it.operation))?;
+    undone.operator.as_deref().filter(|it| !it.is_empty())
 }
 
-/// All that an instance has called.
-pub(crate) fn calls(ctx: &Ctx<'_>) -> Vec<Called> {
+/// The refusals at a node that people have undone since the last new submit, also in earlier instances of this call.
+/// Each lasts until its person or the whole node decides again.
+pub(crate) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
+    let of_call = |there: &Ctx<'_>, shared: Shared| {
+        let node = earlier_call::same_node(ctx, node, there).filter(|_| shared.request)?;
+        Some(Vec::from_iter(
+            there.state().decisions().iter().filter(|it| it.element == node).cloned(),
+        ))
+    };
+    let state = ctx.state();
+    let visits = state.visits_that_stand().into_iter().map(|it| it.1);
+    let finished =
+        visits.filter(|it| it.element == node && !it.decided.is_empty() && it.done.is_some());
+    let finished = finished.map(|it| it.gave).max();
+    let earlier =
+        if finished.is_none() { earlier_call::replaced(ctx, of_call) } else { Vec::new() };
+    let own = state.decisions().iter().filter(|it| {
+        it.element == node
+            && Some(it.revision) > finished
+            && it.undone.as_ref().is_none_or(|it| it.revision > state.account().submitted_at())
+    });
+    let mut found: Vec<Transition> = Vec::new();
+    for vote in earlier.iter().rev().flatten().flatten().chain(own).filter(|it| !is_retracted(it)) {
+        let decides_node = !refuses(vote) && rules_of(ctx, node).mode == Mode::Any;
+        found.retain(|it| !decides_node && it.operator != vote.operator);
+        if refuses(vote) && undoer(vote).is_some() {
+            found.push(vote.clone());
+        }
+    }
+    found
+}
+
+/// An instance that was called, whether that call still stands or not.
+pub(super) struct Called {
+    pub(super) child: Key,
+    pub(super) call: ElementIndex,
+    /// The revision of the caller at which the call began.
+    pub(super) began_at: u64,
+    /// The revision at which it ended, or else began.
+    pub(super) at: u64,
+}
+
+/// All that an instance has called, by call and oldest first.
+pub(super) fn calls(ctx: &Ctx<'_>) -> Vec<Called> {
     let mut found = Vec::new();
     if ctx.state().account().calls().next().is_some() {
         for ((call, _), record) in ctx.state().effects().records().iter() {
             if let Doer::Call(_, children) = &record.work {
-                let called = |it: &Key| Called { child: *it, call: *call, at: record.revision };
-                found.extend(children.iter().map(called));
+                let (call, began_at, at) = (*call, record.read_at, record.revision);
+                found.extend(children.iter().map(|it| Called { child: *it, call, began_at, at }));
             }
         }
     }
     found
 }
 
-/// The refusals in a called instance, and in all below it, that nobody has retracted. `counts` picks the tasks and calls.
-pub(crate) fn refusals_in(
-    ctx: &Ctx<'_>,
-    child: Key,
-    counts: fn(&Ctx<'_>, ElementIndex) -> bool,
-) -> Vec<Transition> {
+/// A refusal that nobody has retracted.
+pub(super) struct Refused {
+    /// Its person, and those for whom they have stood in at that node.
+    pub(super) people: Vec<String>,
+    pub(super) at: Millis,
+    pub(super) revision: u64,
+}
+
+/// Picks the tasks and calls that count.
+type Pick = fn(&Ctx<'_>, ElementIndex) -> bool;
+
+/// Those of an instance itself.
+pub(super) fn refusals(ctx: &Ctx<'_>, counts: Pick) -> Vec<Refused> {
+    let state = ctx.state();
+    let refused = |vote: &Transition| {
+        let absent = state.ever_covered_by(vote.element, &vote.operator);
+        let people = absent.chain([vote.operator.as_str()]).map(str::to_owned).collect();
+        Refused { people, at: vote.at, revision: vote.revision }
+    };
+    let all = state.decisions().iter();
+    all.filter(|it| refuses(it) && !is_retracted(it) && counts(ctx, it.element))
+        .map(refused)
+        .collect()
+}
+
+/// Those in a called instance, and in all below it.
+pub(super) fn refusals_in(ctx: &Ctx<'_>, child: Key, counts: Pick) -> Vec<Refused> {
     let read = |there: &Ctx<'_>| {
-        let own = there.state().decisions().iter();
-        let own = own.filter(|it| refuses(it) && !is_retracted(it) && counts(there, it.element));
         let below = calls(there).into_iter().filter(|it| counts(there, it.call));
-        own.cloned().chain(below.flat_map(|it| refusals_in(there, it.child, counts))).collect()
+        let below = below.flat_map(|it| refusals_in(there, it.child, counts));
+        refusals(there, counts).into_iter().chain(below).collect()
     };
     inside(ctx, child, read).unwrap_or_default()
 }
 
-/// True if a person has returned the request since a revision, or has refused it in a call.
+/// True if a person has returned the request since a revision, or if they or their stand-in have refused it, here
+/// or in a call.
 pub(crate) fn has_objected(ctx: &Ctx<'_>, person: &str, since: u64) -> bool {
-    let mut undoers = ctx.state().decisions().iter().filter_map(|it| it.undone.as_ref());
+    let has_returned = |vote: &Transition| {
+        let is_return =
+            |it: &Undoer| it.operation == UndoneBy::Back(BackKind::Return) && it.revision > since;
+        undoer(vote) == Some(person) && vote.undone.as_ref().is_some_and(is_return)
+    };
+    let own = refusals(ctx, |_, _| true).into_iter().filter(|it| it.revision > since);
     let later = calls(ctx).into_iter().filter(|it| it.at > since);
-    undoers.any(|it| {
-        it.operation == UndoneBy::Back(BackKind::Return)
-            && it.operator.as_deref() == Some(person)
-            && it.revision > since
-    }) || later
-        .flat_map(|it| refusals_in(ctx, it.child, |_, _| true))
-        .any(|it| it.operator == person)
+    let mut all = own.chain(later.flat_map(|it| refusals_in(ctx, it.child, |_, _| true)));
+    ctx.state().decisions().iter().any(has_returned)
+        || all.any(|it| it.people.iter().any(|it| it == person))
 }

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::earlier_call::{self, Shared};
-use super::{rules_of, vote};
+use super::{earlier_call, rules_of, vote};
+use crate::account::objections;
 use crate::ctx::Ctx;
 use crate::element::repetition;
 use crate::event::{BackKind, UndoneBy};
@@ -73,38 +73,9 @@ fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
 
 /// True if a refusal is lost at the node of a task, even if no work item stands for it.
 pub(crate) fn has_one(ctx: &Ctx<'_>, task: LocalId) -> bool {
-    !objectors(ctx, task).is_empty() || !objecting(ctx, task).is_empty() || was_sent_back(ctx, task)
-}
-
-/// True if the last round at the node of a task has a refusal of somebody who has not voted in this one, and only a
-/// return lies between them: no new submit, and no line.
-fn was_sent_back(ctx: &Ctx<'_>, task: LocalId) -> bool {
-    let (state, node) = (ctx.state(), ctx.state().activities()[&task].element);
-    let votes = state.votes_of(task);
-    let in_last_round = |there: &Ctx<'_>, node, is_of_request: &dyn Fn(u64) -> bool| {
-        let mut earlier = Vec::from_iter(there.state().decisions().iter());
-        let is_here = |it: &Transition| {
-            there.state().key() == state.key()
-                && votes.iter().any(|own| own.revision == it.revision)
-        };
-        earlier.retain(|it| it.element == node && !is_retracted(it) && !is_here(it));
-        let undone = &earlier.last()?.undone;
-        let is_return = undone.as_ref().is_some_and(|it| {
-            is_going_back(it.operation)
-                && it.operator.as_deref().is_some_and(|it| !it.is_empty())
-                && is_of_request(it.revision)
-        });
-        let mut refusals = earlier.iter().filter(|it| refuses(it) && it.undone == *undone);
-        Some(is_return && refusals.any(|it| votes.iter().all(|own| own.operator != it.operator)))
-    };
-    let in_calls = || {
-        let read = |there: &Ctx<'_>, shared: Shared| {
-            in_last_round(there, earlier_call::same_node(ctx, node, there)?, &|_| shared.request)
-        };
-        earlier_call::replaced(ctx, read).into_iter().flatten().next()
-    };
-    in_last_round(ctx, node, &|at| at > state.account().submitted_at()).or_else(in_calls)
-        == Some(true)
+    !objectors(ctx, task).is_empty()
+        || !objecting(ctx, task).is_empty()
+        || !objections::unanswered_at(ctx, ctx.state().activities()[&task].element).is_empty()
 }
 
 /// The word of an open task if silence approves. Whoever has rejected other values, and has not answered since, still

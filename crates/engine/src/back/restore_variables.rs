@@ -16,7 +16,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::fields::calculate::add_calculated;
 use crate::event::{LocalsSet, VariablesReplaced, WritesUndone};
-use crate::instance::{Holder, Instance};
+use crate::instance::{DECISION, Holder, Instance};
 use crate::key::LocalId;
 
 /// The numbers of the writes between a visit and the next that its branch has entered.
@@ -81,6 +81,7 @@ impl GivenBack {
         let mut lost = state.writes().iter().filter(|it| {
             matches!(it.holder, Holder::Region(region) if state.region(region).open)
                 && self.writes.binary_search(&it.number).is_ok()
+                && &*it.name != DECISION
                 && it.number <= last
                 && !own.contains(&it.number)
                 && self.seen(state, spot.branch, &it.name) != state.variable(spot.branch, &it.name)

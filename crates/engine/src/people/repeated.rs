@@ -82,10 +82,7 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     }
     // A vote counts here even if it did not change the result of its task, or was undone.
     let is_opposed = state.decisions().iter().any(|it| {
-        let opposes = |word: &str| {
-            (it.operator == person && crate::is_refusal(word))
-                || (it.element == desk.element && !crate::is_yes(word))
-        };
+        let opposes = |word: &str| it.element == desk.element && !crate::is_yes(word);
         it.revision > found_voice.revision && it.decision.as_deref().is_some_and(opposes)
     });
     // If an approval counted because of an earlier one, it is as old as that one.

@@ -40,6 +40,17 @@ fn what_the_task_itself_had_set_does_not_keep_it_from_going_straight_back() {
 }
 
 #[test]
+fn the_word_of_a_call_is_no_lost_result() {
+    let caller = "start s -> a\nuser a who=ann back.restore=true -> c\nCALL\nflow c -> f
+        user f who=cfo back.resubmit=straight_back -> e\nend e";
+    let mut family = Family::start(caller, "start s -> b\nuser b who=bob -> e\nend e");
+    family.caller("complete a user=ann");
+    family.child("complete b user=bob decision=approve");
+    family.caller("return f user=cfo to=a; complete a user=ann");
+    assert_eq!(family.state(), "f");
+}
+
+#[test]
 fn a_call_that_is_opened_again_hands_back_what_it_has_taken_away() {
     let caller = "start s -> c\nCALL\nflow c -> x
         xor x -> cfo [= calledOutcomeClass = \"rejected\"], y default\nuser cfo who=cfo -> no

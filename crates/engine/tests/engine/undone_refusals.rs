@@ -168,6 +168,112 @@ fn time_does_not_approve_what_a_reject_has_sent_back() {
     }
 }
 
+/// The task `v` lies behind the manager, in the process itself or in a call, and is asked if the request is risky.
+fn risky(task: &str, is_called: bool) -> Request {
+    let (first, step) = match is_called {
+        true => ("c", "CALL\nflow c".to_owned()),
+        false => ("v", format!("user v {task}")),
+    };
+    let caller =
+        format!("{MANAGER} -> x\nxor x -> {first} [= risky], pay default\n{step} -> pay\n{PAY}");
+    let mut family = Family::start(&caller, &format!("start s -> v\nuser v {task} -> e\nend e"));
+    family.members[0].may_stop = true;
+    family.caller("complete m user=max $risky=true");
+    Request { family, is_called }
+}
+
+#[test]
+fn a_flag_does_not_leave_out_a_guard_that_has_sent_the_request_back() {
+    for is_called in [false, true] {
+        for (guard, is_stopped) in [("+guarded=amount", true), ("", false)] {
+            let mut request = risky(&format!("who=ann +onReject=previous {guard}"), is_called);
+            request.review("complete v user=ann decision=reject");
+            request.family.caller("complete m user=max $risky=false");
+            let state = request.family.state();
+            assert!(state.contains(if is_stopped { "has refused" } else { "pay" }), "{state}");
+        }
+    }
+}
+
+#[test]
+fn the_approval_of_a_colleague_in_a_later_round_answers_no_refusal() {
+    let task = "who=ann,bob,cy +mode=all +waitAll=true +guarded=amount deadline=PT1H/pass";
+    for is_called in [false, true] {
+        for change in ["$risky=false", ""] {
+            let mut request = risky(task, is_called);
+            request.review("complete v user=ann decision=reject; return v user=bob to=m");
+            request.family.caller("complete m user=max");
+            request.review("complete v user=cy; return v user=bob to=m");
+            request.family.caller(&format!("complete m user=max {change}"));
+            if change.is_empty() {
+                request.review("wait 3600001");
+                let last = &request.family.members.last().unwrap().instance;
+                assert!(last.incidents().values().any(|it| it.code == IncidentCode::NoParticipant));
+            } else {
+                assert!(
+                    request.family.state().contains("has refused"),
+                    "{}",
+                    request.family.state()
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_timer_pays_nothing_that_a_reject_has_sent_back() {
+    for (behind, wanted) in
+        [("pay", "v lacks the approval"), ("boss\nuser boss who=bo -> pay", "boss")]
+    {
+        let process = format!(
+            "{MANAGER} -> v\nuser v who=ann +onReject=previous -> pay
+            boundary t on=v duration=PT1H -> {behind}\n{PAY}"
+        );
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.members[0].may_stop = true;
+        family.caller("complete m user=max; complete v user=ann decision=reject");
+        family.caller("complete m user=max; wait 3600001");
+        assert!(family.state().contains(wanted), "{}", family.state());
+        if wanted == "boss" {
+            family.caller("complete boss user=bo");
+            assert_eq!(family.state(), "pay");
+        }
+    }
+}
+
+#[test]
+fn no_rule_about_people_passes_a_node_that_has_refused() {
+    let process = format!(
+        "{MANAGER} -> v\nuser v who.users==boss +guarded=amount +dedupe=all +onSelf=skip +onReject=previous -> pay\n{PAY}"
+    );
+    for boss in ["max", "ines"] {
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.members[0].may_stop = true;
+        family.caller("complete m user=max $boss=\"ann\"; complete v user=ann decision=reject");
+        family.caller(&format!("complete m user=max $boss=\"{boss}\""));
+        assert!(family.state().contains("has refused"), "{}", family.state());
+    }
+}
+
+#[test]
+fn the_undone_reject_of_a_stand_in_is_that_of_the_absent_person() {
+    let own = "d\nuser d who=ann +guarded=amount +dedupe=all -> pay";
+    for (head, behind) in [("rule id=r kind=approval people=ann", "pay"), ("", own)] {
+        let process = format!(
+            "{head}\nstart s -> a\nuser a who=ann -> m\nuser m who=max -> v
+            user v who=ann,cy +onReject=previous -> {behind}\n{PAY}"
+        );
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.caller("person ann; person sam; person cy; person max; complete a user=ann");
+        family.caller("person ann away=sam:0:1000; complete m user=max");
+        family.caller("complete v user=sam decision=reject; wait 2000");
+        family.caller("complete m user=max; complete v user=cy");
+        let mut incidents = family.members[0].instance.incidents().values();
+        assert_eq!(incidents.any(|it| it.code == IncidentCode::RuleBroken), !head.is_empty());
+        assert_eq!(family.state() == "d", head.is_empty());
+    }
+}
+
 #[test]
 fn the_move_that_the_incident_names_lets_the_node_decide() {
     for (word, wanted) in [("approve", "pay"), ("reject", "rejected no")] {

@@ -213,7 +213,8 @@ impl Case<'_> {
                 && moment(it) > moment(approval)
         };
         let has_refused = |it: &Refusal| {
-            is_same_name(&it.by, &approval.counted.by) && it.follows(&approval.counted)
+            it.people.iter().any(|one| people(approval).any(|other| is_same_name(one, &other)))
+                && it.follows(&approval.counted)
         };
         let file = self.of.file.as_ref().filter(|_| self.of.origin.is_none());
         let is_spent = file.is_some_and(|it| approval.spent_in.contains(&it.key));

@@ -10,9 +10,9 @@ use expr::Value;
 
 use super::force::{Force, of_process};
 use super::reach::Stake;
+use crate::account::objections::{self, Called, Refused};
 use crate::account::weight::Weight;
-use crate::account::{self, called, objections, rests, weight, words};
-use crate::approval::lost_refusals::{is_retracted, refuses};
+use crate::account::{self, called, rests, weight, words};
 use crate::back::rules_of;
 use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
@@ -47,7 +47,7 @@ type Moment = (Millis, u64);
 
 /// Who has refused when.
 pub(super) struct Refusal {
-    pub(super) by: String,
+    pub(super) people: Vec<String>,
     moment: Moment,
     /// The called instance, if its call is undone. The revision is then that of its caller.
     undone_call: Option<Key>,
@@ -142,19 +142,16 @@ impl Evidence {
 
     /// Adds the refusals of an instance, and those in its calls that are undone.
     fn add_refusals(&mut self, ctx: &Ctx<'_>, is_undone: impl Fn(Key) -> bool) {
-        let mut add = |vote: &Transition, revision, undone_call| {
-            let (by, moment) = (vote.operator.clone(), (vote.at, revision));
-            self.refusals.push(Refusal { by, moment, undone_call });
+        let mut add = |refused: Refused, call: Option<&Called>| {
+            let moment = (refused.at, call.map_or(refused.revision, |it| it.at));
+            let (people, undone_call) = (refused.people, call.map(|it| it.child));
+            self.refusals.push(Refusal { people, moment, undone_call });
         };
-        for vote in ctx.state().decisions() {
-            if refuses(vote) && !is_retracted(vote) && is_single(ctx, vote.element) {
-                add(vote, vote.revision, None);
-            }
-        }
+        objections::refusals(ctx, is_single).into_iter().for_each(|it| add(it, None));
         let calls = objections::calls(ctx).into_iter();
         for call in calls.filter(|it| is_undone(it.child) && is_single(ctx, it.call)) {
-            for vote in objections::refusals_in(ctx, call.child, is_single) {
-                add(&vote, call.at, Some(call.child));
+            for refused in objections::refusals_in(ctx, call.child, is_single) {
+                add(refused, Some(&call));
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Who has had work as a substitute, and for whom. A work item does not tell: it keeps the name of the absent person
 //! after a transfer, and a task with one simple vote is forgotten when it ends.
 
+use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
 use super::people::Site;
@@ -42,6 +43,18 @@ impl Instance {
         absent: &str,
     ) -> impl Iterator<Item = &str> {
         self.covers_at(site).filter(move |it| it.absent == absent).map(|it| it.substitute.as_str())
+    }
+
+    /// All for whom somebody has ever stood in at a node, in any run.
+    pub(crate) fn ever_covered_by(
+        &self,
+        node: ElementIndex,
+        substitute: &str,
+    ) -> impl Iterator<Item = &str> {
+        let covers = self.account.seldom.iter().flat_map(|it| &it.covers);
+        covers
+            .filter(move |it| it.site.1 == node && it.substitute == substitute)
+            .map(|it| it.absent.as_str())
     }
 
     fn covers_at(&self, site: Site) -> impl Iterator<Item = &Cover> {
