@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{earlier_call, rules_of, vote};
-use crate::account::objections;
 use crate::ctx::Ctx;
 use crate::element::repetition;
 use crate::event::{BackKind, UndoneBy};
@@ -73,9 +72,7 @@ fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
 
 /// True if a refusal is lost at the node of a task, even if no work item stands for it.
 pub(crate) fn has_one(ctx: &Ctx<'_>, task: LocalId) -> bool {
-    !objectors(ctx, task).is_empty()
-        || !objecting(ctx, task).is_empty()
-        || !objections::unanswered_at(ctx, ctx.state().activities()[&task].element).is_empty()
+    !objectors(ctx, task).is_empty() || !objecting(ctx, task).is_empty()
 }
 
 /// The word of an open task if silence approves. Whoever has rejected other values, and has not answered since, still

@@ -3,7 +3,8 @@
 
 use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
-use crate::account::words;
+use crate::account::weight::{self, Weight};
+use crate::account::{objections, words};
 use crate::approval::{lost_refusals, vote};
 use crate::ctx::{Automatism, Ctx};
 use crate::data::evaluate::name;
@@ -120,6 +121,8 @@ pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
     }
 }
 
+const UNANSWERED: &str = "somebody who has refused has not decided again";
+
 /// Approves the task for everybody who has not decided, unless a person could not approve it now
 /// either. Rejects that were made still count.
 fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
@@ -139,7 +142,10 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
         word.is_none_or(crate::is_yes)
             .then(|| crate::account::rules::objection_to_pass(ctx, task))?
     };
-    let why = who_must_decide(ctx, task, rules, speaks_for).or(had_no_time).map(str::to_owned);
+    let passes = word.is_none_or(|it| weight::of(ctx, element, it) < Weight::Asks);
+    let was_refused = passes && !objections::unanswered_at(ctx, element).is_empty();
+    let why = who_must_decide(ctx, task, rules, speaks_for).or(was_refused.then_some(UNANSWERED));
+    let why = why.or(had_no_time).map(str::to_owned);
     if let Some(why) = why.or_else(objection) {
         let why = format!("its deadline approves it, and {why}");
         return trouble(ctx, task, IncidentCode::NoParticipant, &why);
@@ -177,7 +183,7 @@ fn who_must_decide(
     if words::signs_approvals(rules) {
         Some("an approval needs a signature")
     } else if returns || lost_refusals::has_one(ctx, id) {
-        Some("somebody who has refused has not decided again")
+        Some(UNANSWERED)
     } else if lost_refusals::may_have_forgotten_one(ctx, id) {
         Some("somebody may have refused the earlier values")
     } else if vote::needs_one_who_is_gone(rules, task, speaks_for, is_gone) {

@@ -242,6 +242,21 @@ fn a_timer_pays_nothing_that_a_reject_has_sent_back() {
 }
 
 #[test]
+fn a_deadline_still_takes_a_line_that_approves_nothing() {
+    for (late, wanted) in [("boss", "boss"), ("no", "rejected no"), ("pay", "v")] {
+        let process = format!(
+            "{MANAGER} -> v\nuser v who=ann +onReject=m deadline=PT1H/line/late -> x
+            xor x -> {late} [= decision = \"late\"], boss [= amount > 500], no [= amount < 0], pay default
+            user boss who=bo -> pay\nend no outcome=no rejected\n{PAY}"
+        );
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.caller("complete m user=max; complete v user=ann decision=reject");
+        family.caller("complete m user=max; wait 3600001");
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
 fn no_rule_about_people_passes_a_node_that_has_refused() {
     let process = format!(
         "{MANAGER} -> v\nuser v who.users==boss +guarded=amount +dedupe=all +onSelf=skip +onReject=previous -> pay\n{PAY}"
