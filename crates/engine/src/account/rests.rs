@@ -42,7 +42,14 @@ pub(crate) fn saw(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
     fields.access(&it.name) != FieldAccess::Hidden
         && (it.then.is_some()
             || fields.named.contains_key(&*it.name)
-            || is_field_of_start(ctx.model, &it.name))
+            || is_field_of_start(ctx.model, &it.name)
+            || is_field_of_draft(ctx, &it.name))
+}
+
+/// True for a `later` field that no task names. The first task of the initiator accepts it.
+fn is_field_of_draft(ctx: &Ctx<'_>, name: &str) -> bool {
+    ctx.model.field(name).is_some_and(|it| it.later)
+        && choices::all(ctx).all(|it| !rules_of(ctx, it).fields.named.contains_key(name))
 }
 
 /// True for a field that the start has, even if it was left empty.

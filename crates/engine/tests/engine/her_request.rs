@@ -106,3 +106,21 @@ fn she_does_not_overrule_her_manager_by_asking_again() {
     family.caller("complete a user=boss");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_new_submit_that_fills_a_later_field_asks_again() {
+    const FORM: &str = "<extensionElements><form:fields xmlns:form=\"https://quorate.dev/form\">\
+        <form:field name=\"amount\" type=\"number\"/>\
+        <form:field name=\"fee\" type=\"number\" later=\"true\"/></form:fields></extensionElements>";
+    for guard in ["+guarded=*", ""] {
+        for (sent, wanted) in [("$fee=9000", "a"), ("", "b")] {
+            let mut family = started(&format!(
+                "{FORM}\nstart s -> d\nuser d assignee=$INITIATOR -> a\nuser a who=boss {guard} -> b
+                user b who=bob back.resubmit=straight_back -> pay"
+            ));
+            family.caller("complete d user=ines; complete a user=boss; return b user=bob to=d");
+            family.caller(&format!("complete d user=ines {sent}"));
+            assert_eq!(family.state(), wanted, "{guard}");
+        }
+    }
+}
