@@ -404,6 +404,7 @@ impl Instance {
                 let chooses = readmission.is_none_or(|it| it.vote.is_none());
                 self.enter_opening(it.element, chooses);
                 self.enter_covers_of_task(it);
+                self.enter_handed_again(it);
                 self.enter_seating(it, chooses);
                 self.enter_kept_places(it);
                 if let (TaskOrigin::Back(_), [only]) = (&it.origin, it.items.as_slice())

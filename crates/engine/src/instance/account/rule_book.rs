@@ -7,7 +7,9 @@ use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
 use super::Account;
-use crate::event::{AssignedHow, RuleEvent, RuleResult, RuleWaived, RulesChecked, VoteNoted};
+use crate::event::{
+    AssignedHow, NewItem, RuleEvent, RuleResult, RuleWaived, RulesChecked, TaskOpened, VoteNoted,
+};
 use crate::{IncidentCode, Instance, LocalId, is_same_name};
 
 /// The part of the account that is about rules.
@@ -87,6 +89,18 @@ impl Instance {
     /// True if a person has decided a node in the initiator's place, even if that was undone.
     pub(crate) fn has_stood_in(&self, node: ElementIndex, user: &str) -> bool {
         self.stand_ins_at(node).any(|it| is_same_name(it, user))
+    }
+
+    /// A task opens again for its earlier people. They have their work as they had it.
+    pub(super) fn enter_handed_again(&mut self, task: &TaskOpened) {
+        let earlier = self.branch(task.branch).readmission.as_ref().and_then(|it| it.vote.as_ref());
+        let (Some(earlier), Some(book)) = (earlier, self.account.rules()) else { return };
+        let as_before = |new: &NewItem| {
+            let mut own = earlier.items.iter().filter(|it| it.1.person() == new.item.person());
+            Some((new.id, *own.find_map(|it| book.handed.get(it.0))?))
+        };
+        let found = Vec::from_iter(task.items.iter().filter_map(as_before));
+        self.account.rules_mut().handed.extend(found);
     }
 
     /// Whoever gets work from the initiator stands in. Whom another administrator or a deadline names does not.

@@ -213,6 +213,19 @@ fn work_from_the_initiator_stays_hers_when_it_comes_back() {
 }
 
 #[test]
+fn work_that_she_has_handed_on_stays_hers_when_its_task_opens_again() {
+    let file = one_task("rule id=own kind=not_initiator", "who=ines +onSelf=approve");
+    let back = "return a user=bob to=initiator resubmit=straight_back; complete s user=ines";
+    for (first, wanted) in [
+        ("transfer a user=ines to=bob", "pay: own broken +zed -bob"),
+        ("reassign a to=bob ADMIN", "pay"),
+    ] {
+        let commands = format!("{first}; {back}; complete a user=bob; complete z user=zed");
+        cases(&file, &[(&commands, wanted)]);
+    }
+}
+
+#[test]
 fn an_expression_that_falls_back_on_the_initiator_makes_her_an_approver() {
     let task = "assignee==if~amount~>~0~then~initiator~else~boss";
     cases(
