@@ -140,6 +140,22 @@ pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, name: &Arc<str>) -> boo
     before.filter(|it| it.gave < visit.gave).any(|it| has_turned(it) == Some(true))
 }
 
+/// True if the lines now leave out a task or call for a new value of what it has approved.
+pub(crate) fn is_outdated_and_left_out(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let is_left_out = |it: &rests::Changed| {
+        let guards = match visit.called.is_empty() {
+            true => rests::guards(ctx, visit.element, &it.name),
+            false => concerns(ctx, visit.element, &it.name, false),
+        };
+        guards && is_left_out_now(ctx, spot, &it.name)
+    };
+    visit.left > 0
+        && (visit.done.is_some() || !visit.called.is_empty())
+        && rests::may_be_outdated(ctx)
+        && rests::changed(state, spot.branch, visit.left, 0).iter().any(is_left_out)
+}
+
 /// The tasks that were skipped, or left out like that, since they approved. They are not asked about the new value of what they
 /// guard, so their approval says nothing about it either. Nor does one of an earlier round of a loop.
 pub(crate) fn lapsed(ctx: &Ctx<'_>, from: Option<LocalId>) -> Vec<ElementIndex> {
@@ -149,13 +165,10 @@ pub(crate) fn lapsed(ctx: &Ctx<'_>, from: Option<LocalId>) -> Vec<ElementIndex> 
     let state = ctx.state();
     let has_lapsed = |spot: &Spot| {
         let visit = spot.visit(state);
-        let is_left_out = |it: &rests::Changed| {
-            rests::guards(ctx, visit.element, &it.name) && is_left_out_now(ctx, *spot, &it.name)
-        };
-        visit.left > 0
+        visit.called.is_empty()
             && state.decision_at(visit).is_some_and(|word| !crate::is_refusal(word))
             && from.is_none_or(|it| !state.is_of_another_run(spot.branch, it))
-            && rests::changed(state, spot.branch, visit.left, 0).iter().any(is_left_out)
+            && is_outdated_and_left_out(ctx, *spot)
     };
     let current = way::current(ctx.model.definition(), state, None);
     let is_apart = |it: &Spot| from.is_some_and(|from| state.is_of_another_run(it.branch, from));

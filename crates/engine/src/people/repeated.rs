@@ -120,8 +120,9 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
                 && it.is_by_initiator
                 && rests::saw(desk.ctx, desk.element, it))
     });
+    let has_lapsed = choices::lapsed(desk.ctx, Some(desk.branch)).contains(&earlier);
     let is_opposed = is_opposed || objections::has_objected(desk.ctx, person, vote);
-    (is_unchanged && !is_opposed && !is_used_up(desk, vote)).then_some(*found)
+    (is_unchanged && !has_lapsed && !is_opposed && !is_used_up(desk, vote)).then_some(*found)
 }
 
 /// True if a payment has followed an approval, or a return from this task.

@@ -257,6 +257,35 @@ fn a_deadline_still_takes_a_line_that_approves_nothing() {
 }
 
 #[test]
+fn the_approval_of_a_guard_that_a_new_value_leaves_out_counts_nowhere() {
+    let (guard, own) = ("user a who=ann +guarded=amount", "g\nuser g who=ann +dedupe=all -> pay");
+    let rule = "rule id=r kind=approval people=ann";
+    for (head, behind, is_called) in [(rule, "pay", false), (rule, "pay", true), ("", own, false)] {
+        let (first, step) = if is_called { ("c", "CALL\nflow c") } else { ("a", guard) };
+        let process = format!(
+            "{head}\nstart s -> y\nxor y -> {first} [= amount < 500], b default\n{step} -> b
+            user b who=bob -> x\nxor x -> d [= decision = \"reject\"], z default
+            user d assignee=$INITIATOR -> y\nxor z -> {behind}\n{PAY}"
+        );
+        for amount in [200, 9000] {
+            let family = Family::start(&process, &format!("start s -> a\n{guard} -> e\nend e"));
+            let mut request = Request { family, is_called };
+            request.review("complete a user=ann");
+            request.family.caller("complete b user=bob decision=reject");
+            request.family.caller(&format!("complete d user=ines $amount={amount}"));
+            if amount == 200 {
+                request.review("complete a user=ann");
+            }
+            request.family.caller("complete b user=bob");
+            let mut incidents = request.family.members[0].instance.incidents().values();
+            let is_held = incidents.any(|it| it.code == IncidentCode::RuleBroken)
+                || request.family.state() == "g";
+            assert_eq!(is_held, amount == 9000, "{head} {is_called} {amount}");
+        }
+    }
+}
+
+#[test]
 fn no_rule_about_people_passes_a_node_that_has_refused() {
     let process = format!(
         "{MANAGER} -> v\nuser v who.users==boss +guarded=amount +dedupe=all +onSelf=skip +onReject=previous -> pay\n{PAY}"

@@ -12,8 +12,8 @@ use super::force::{Force, of_process};
 use super::reach::Stake;
 use crate::account::objections::{self, Called, Refused};
 use crate::account::weight::Weight;
-use crate::account::{self, called, rests, weight, words};
-use crate::back::rules_of;
+use crate::account::{self, called, choices, rests, weight, words};
+use crate::back::{Spot, rules_of};
 use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate::INITIATOR;
@@ -40,6 +40,13 @@ pub(super) struct Cast {
     pub(super) is_of_another_run: bool,
     /// The processes of its instance and of those between, if that has ended and its work has gone out under rules.
     pub(super) spent_in: Vec<Arc<str>>,
+}
+
+impl Cast {
+    /// True for an approval in a task or call that would be asked again, if the lines still led there.
+    fn is_void_at(&self, ctx: &Ctx<'_>, spot: Spot) -> bool {
+        self.approves && !self.pays.contains(&true) && choices::is_outdated_and_left_out(ctx, spot)
+    }
 }
 
 /// The time and the revision of a decision.
@@ -108,6 +115,7 @@ impl Evidence {
             let visit = spot.visit(state);
             let task = visit.done.as_ref().and_then(|it| it.vote.as_deref());
             let casts = visit.decided.iter().filter_map(|it| cast(spot.branch, task, it));
+            let casts = casts.filter(|it| !it.is_void_at(ctx, spot));
             self.casts
                 .extend(casts.map(|it| Cast { is_of_another_run: is_apart(spot.branch), ..it }));
             self.has_own_skip |=
@@ -132,6 +140,8 @@ impl Evidence {
             called::inside(ctx, child, |there| {
                 let (own, known) = (there.state(), self.casts.len());
                 self.add(there, force, (None, is_apart(call.branch)), None);
+                let casts = self.casts.split_off(known).into_iter();
+                self.casts.extend(casts.filter(|it| !it.is_void_at(ctx, call)));
                 if own.outcome().is_some() && own.rule_checks().any(|it| !it.is_end) {
                     let key = &own.definition().key;
                     self.casts[known..].iter_mut().for_each(|it| it.spent_in.push(key.clone()));
