@@ -1,7 +1,7 @@
 //! A person's no outlasts the round or call in which it was said. Neither their older approval nor their silence
 //! speaks over it.
 
-use bpmn::{ElementIndex, Mode};
+use bpmn::{ElementIndex, Mode, OnReject};
 
 use super::called::inside;
 use crate::approval::earlier_call::{self, Shared};
@@ -20,7 +20,26 @@ pub(super) fn undoer(vote: &Transition) -> Option<&str> {
 
 /// The refusals at a node that people have undone since the last new submit, also in earlier instances of this call.
 /// Each lasts until its person or the whole node decides again.
-pub(crate) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
+pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
+    unanswered(ctx, node, |it| undoer(it).is_some())
+}
+
+/// True if a person has to decide a node because of such a refusal. The move of an administrator that leads to the
+/// node again waives none. With `onReject="line"`, a reject is only a word for the lines of its round.
+pub(crate) fn needs_person(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let is_moved = |it: &Undoer| match it.operation {
+        UndoneBy::Back(kind) => kind.is_of_administrator(),
+        how => matches!(how, UndoneBy::Ended(_)),
+    };
+    let counts = |it: &Transition| undoer(it).is_some() || it.undone.as_ref().is_some_and(is_moved);
+    rules_of(ctx, node).on_reject != OnReject::Line && !unanswered(ctx, node, counts).is_empty()
+}
+
+fn unanswered(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    counts: impl Fn(&Transition) -> bool,
+) -> Vec<Transition> {
     let of_call = |there: &Ctx<'_>, shared: Shared| {
         let node = earlier_call::same_node(ctx, node, there).filter(|_| shared.request)?;
         Some(Vec::from_iter(
@@ -43,7 +62,7 @@ pub(crate) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition
     for vote in earlier.iter().rev().flatten().flatten().chain(own).filter(|it| !is_retracted(it)) {
         let decides_node = !refuses(vote) && rules_of(ctx, node).mode == Mode::Any;
         found.retain(|it| !decides_node && it.operator != vote.operator);
-        if refuses(vote) && undoer(vote).is_some() {
+        if refuses(vote) && counts(vote) {
             found.push(vote.clone());
         }
     }

@@ -21,13 +21,14 @@ use crate::model;
 
 /// Marks the units of people whose earlier approval counts. This is never done for a task that
 /// opens by going back, because somebody wants it checked again, nor while a required field is
-/// empty. An approval is no payment either. Undone approvals are not on the active path.
+/// empty, or a refusal there has no answer. An approval is no payment either. Undone approvals are not on the active path.
 pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec]) {
     let state = desk.ctx.state();
     if rules.dedupe == Dedupe::None
         || state.branch(desk.branch).readmission.is_some()
         || desk.needs_person()
         || desk.ctx.element(desk.element).extras().pays == Some(true)
+        || objections::needs_person(desk.ctx, desk.element)
     {
         return;
     }

@@ -1,7 +1,7 @@
 //! Deadlines of tasks: timers that start when a task opens and end with it, and their effects. For
 //! business time, the calendar of the directory is used once, when a deadline starts.
 
-use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind, OnReject};
+use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
 use crate::account::weight::{self, Weight};
 use crate::account::{objections, words};
@@ -143,10 +143,7 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
             .then(|| crate::account::rules::objection_to_pass(ctx, task))?
     };
     let passes = word.is_none_or(|it| weight::of(ctx, element, it) < Weight::Asks);
-    // With `onReject="line"`, a reject is only a word for the lines of its round.
-    let was_refused = passes
-        && rules.on_reject != OnReject::Line
-        && !objections::unanswered_at(ctx, element).is_empty();
+    let was_refused = passes && objections::needs_person(ctx, element);
     let why = who_must_decide(ctx, task, rules, speaks_for).or(was_refused.then_some(UNANSWERED));
     let why = why.or(had_no_time).map(str::to_owned);
     if let Some(why) = why.or_else(objection) {

@@ -286,16 +286,40 @@ fn the_approval_of_a_guard_that_a_new_value_leaves_out_counts_nowhere() {
 }
 
 #[test]
+fn the_approval_of_a_colleague_elsewhere_does_not_overrule_a_reject() {
+    let process = format!(
+        "start s -> m\nuser m who=moe -> v\nuser v who=ann,max +dedupe=all +onReject=m -> pay\n{PAY}"
+    );
+    let mut family = Family::start(&process, "start s -> e\nend e");
+    family.caller("complete m user=moe; complete v user=ann decision=reject");
+    family.caller("transfer m user=moe to=max; complete m user=max");
+    assert_eq!(family.state(), "v");
+}
+
+#[test]
+fn time_does_not_approve_what_an_administrator_has_opened_again_after_a_reject() {
+    let process = format!("start s -> v\nuser v who=ann deadline=PT1H/pass -> pay\n{PAY}");
+    let mut family = Family::start(&process, "start s -> e\nend e");
+    family.caller("complete v user=ann decision=reject");
+    family.caller("reopen to=v user=root groups=admin reason=so; wait 3600001");
+    assert_eq!(family.state(), "v");
+    family.caller("complete v user=ann");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
 fn no_rule_about_people_passes_a_node_that_has_refused() {
     let process = format!(
         "{MANAGER} -> v\nuser v who.users==boss +guarded=amount +dedupe=all +onSelf=skip +onReject=previous -> pay\n{PAY}"
     );
-    for boss in ["max", "ines"] {
+    for (boss, wanted) in
+        [("max", "v"), ("ines", "the approval is not earned: v lacks the approval")]
+    {
         let mut family = Family::start(&process, "start s -> e\nend e");
         family.members[0].may_stop = true;
         family.caller("complete m user=max $boss=\"ann\"; complete v user=ann decision=reject");
         family.caller(&format!("complete m user=max $boss=\"{boss}\""));
-        assert!(family.state().contains("has refused"), "{}", family.state());
+        assert_eq!(family.state().split(',').next(), Some(wanted));
     }
 }
 
