@@ -301,7 +301,7 @@ fn time_does_not_approve_what_an_administrator_has_opened_again_after_a_reject()
     let process = format!("start s -> v\nuser v who=ann deadline=PT1H/pass -> pay\n{PAY}");
     let mut family = Family::start(&process, "start s -> e\nend e");
     family.caller("complete v user=ann decision=reject");
-    family.caller("reopen to=v user=root groups=admin reason=so; wait 3600001");
+    family.caller("reopen v user=root groups=admin reason=so; wait 3600001");
     assert_eq!(family.state(), "v");
     family.caller("complete v user=ann");
     assert_eq!(family.state(), "pay");
