@@ -216,6 +216,9 @@ async fn kafka_has_the_events_of_an_instance_under_its_key() {
         producer.send(FutureRecord::to("in").key("one").payload(&body), PATIENCE).await.unwrap();
     };
     events_come_in_once(&format!("kafka://{address}/in"), "group", send).await;
+    // Clients that outlive their broker keep a core busy with their errors.
+    let clients = (ManuallyDrop::into_inner(consumer), ManuallyDrop::into_inner(producer));
+    std::thread::spawn(move || drop(clients));
 }
 
 /// Each event starts one instance, though one is broken and the node is killed in between.
