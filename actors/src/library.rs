@@ -3,6 +3,7 @@
 //! It only reads. If a read fails, the step must not be used; [`Deployed::outcome`] says so.
 
 use std::cell::{OnceCell, RefCell};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use engine::{
@@ -15,6 +16,9 @@ use crate::ports::{Outside, Ports, Store, StoreError};
 use crate::request::Failure;
 use crate::unstored::{UNSTORED_VERSION, Unstored, is_picked};
 
+/// A step reads all callers of its instance several times, and the store may have to replay each.
+const INSTANCES_KEPT: usize = 64;
+
 /// The library for one step, or for one question about an instance.
 pub struct Deployed<'a> {
     store: &'a dyn Store,
@@ -23,6 +27,8 @@ pub struct Deployed<'a> {
     unstored: Option<&'a Unstored>,
     /// Read once, so that all rules of a step see the same people.
     directory: OnceCell<Arc<Directory>>,
+    /// The instances that were read last, newest first.
+    instances: RefCell<VecDeque<Instance>>,
     failed: RefCell<Option<Failure>>,
 }
 
@@ -30,8 +36,8 @@ impl<'a> Deployed<'a> {
     /// The library of a partition.
     #[must_use]
     pub fn new(store: &'a dyn Store, models: &'a Models) -> Self {
-        let (directory, failed) = (OnceCell::new(), RefCell::new(None));
-        Self { store, models, outside: None, unstored: None, directory, failed }
+        let (directory, instances, failed) = Default::default();
+        Self { store, models, outside: None, unstored: None, directory, instances, failed }
     }
 
     /// The library as it would be if these files had just been deployed.
@@ -138,7 +144,14 @@ impl Library for Deployed<'_> {
     }
 
     fn instance(&self, key: Key) -> Option<Instance> {
-        self.read(self.store.instance(key))?
+        let mut kept = self.instances.borrow_mut();
+        if let Some(found) = kept.iter().find(|it| it.key() == key) {
+            return Some(found.clone());
+        }
+        let found = self.read(self.store.instance(key))??;
+        kept.truncate(INSTANCES_KEPT - 1);
+        kept.push_front(found.clone());
+        Some(found)
     }
 
     fn level(&self) -> u32 {
