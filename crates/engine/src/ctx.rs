@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bpmn::{Element, ElementIndex, FlowIndex};
 use serde::{Deserialize, Serialize};
 
+use crate::account::rests;
 use crate::command::{Command, DefinitionRef, Variables};
 use crate::data::data_object;
 use crate::data::dice::Dice;
@@ -158,6 +159,8 @@ pub(crate) struct Ctx<'a> {
     pub(crate) answers: Answers,
     /// What other instances run. Each is read once in a step, because the library may have to load its history.
     definitions: RefCell<BTreeMap<Key, Option<DefinitionRef>>>,
+    /// What the account has last found outdated.
+    pub(crate) outdated: rests::LastFound,
 }
 
 /// A timer that two versions write alike.
@@ -228,6 +231,7 @@ impl<'a> Ctx<'a> {
             missing: Vec::new(),
             answers: Answers::default(),
             definitions: RefCell::default(),
+            outdated: rests::LastFound::default(),
         }
     }
 

@@ -7,6 +7,7 @@
 mod comparison;
 mod guarded;
 pub(crate) mod her_values;
+mod last_found;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,6 +18,7 @@ use expr::Value;
 pub(crate) use self::comparison::{Changed, changed};
 pub(crate) use self::guarded::guards;
 pub(super) use self::guarded::{guards_source_of, is_entered_for_initiator};
+pub(crate) use self::last_found::LastFound;
 use super::words::{EVERY, is_approval};
 use super::{
     Entry, LateChange, Point, called, calls, can_approve, choices, copies, derived, handed_in,
@@ -407,6 +409,10 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     if !may_be_outdated(ctx) {
         return Vec::new();
     }
+    last_found::or_find(ctx, to, || find_outdated(ctx, to))
+}
+
+fn find_outdated(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let (state, spots) = (ctx.state(), way::current(ctx.model.definition(), ctx.state(), to));
     let mut found = derived::outdated(ctx, &spots);
     for spot in spots {

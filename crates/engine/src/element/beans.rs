@@ -91,6 +91,10 @@ pub(crate) struct Answers {
 }
 
 impl Answers {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.known.is_empty()
+    }
+
     /// The answer to a call, if there is one.
     pub(crate) fn known(&self, call: &str) -> Option<Value> {
         self.known.get(call).cloned()

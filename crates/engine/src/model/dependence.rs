@@ -8,40 +8,55 @@ use expr::Value;
 use super::{Model, Role, locals, results, sources};
 use crate::command::Variables;
 
+/// A variable that the file makes of others.
+#[derive(Debug)]
+pub(super) struct Derivation {
+    /// None for a table: the file does not say what that reads.
+    sources: Option<Vec<String>>,
+    made: String,
+}
+
 impl Model {
     /// A variable, with all that scripts, tables, mappings, runs and calculated fields may make of it.
     pub(crate) fn made_of(&self, name: &str) -> BTreeSet<String> {
-        let definition = &self.definition;
+        let mut open = Vec::from_iter(self.derivations.get_or_init(|| self.find_derivations()));
+        let mut found = BTreeSet::from([name.to_owned()]);
+        while let Some(next) = open.iter().position(|it| {
+            it.sources.as_ref().is_none_or(|read| read.iter().any(|it| found.contains(it)))
+        }) {
+            found.insert(open.swap_remove(next).made.clone());
+        }
+        found
+    }
+
+    fn find_derivations(&self) -> Vec<Derivation> {
+        let (definition, mut found) = (&self.definition, Vec::new());
+        let mut add = |sources: Option<Vec<&str>>, made: &str| {
+            let sources = sources.map(|it| it.into_iter().map(str::to_owned).collect());
+            found.push(Derivation { sources, made: made.to_owned() });
+        };
         let choosers = sources::choosers(definition).into_iter();
         let choosers = choosers.chain(sources::results_of_calls(definition).into_iter().flatten());
-        let mut steps: Vec<(Vec<&str>, String)> = Vec::new();
         let read = |it| self.read_by(it).map(|name| &**name);
         for it in choosers {
             if let Role::Computes(Some(made)) = &it.role {
-                steps.push((read(it.expression).collect(), made.to_string()));
+                add(Some(read(it.expression).collect()), made);
             }
         }
         for field in &definition.form {
             let columns = field.columns.iter().filter_map(|it| it.calculate.as_ref());
-            let sources = field.calculate.iter().chain(columns).flat_map(read);
-            steps.push((sources.collect(), field.name.clone()));
+            add(Some(field.calculate.iter().chain(columns).flat_map(read).collect()), &field.name);
         }
         for (at, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
-            // The file does not say what a table reads.
             let is_table = matches!(it.kind, ElementKind::BusinessRuleTask(_));
-            let sources = if is_table { vec![name] } else { self.read_by_runs(at) };
-            let made = locals(it).map(String::as_str).chain(set_by(it));
-            steps.extend(made.map(|made| (sources.clone(), made.to_owned())));
+            let sources = (!is_table).then(|| self.read_by_runs(at));
+            for made in locals(it).map(String::as_str).chain(set_by(it)) {
+                add(sources.clone(), made);
+            }
             for (made, source) in super::node_forms::calculations(self.node_form(at)) {
                 let read = self.node_program(source).into_iter().flat_map(|it| it.names());
-                steps.push((read.map(|it| &**it).collect(), made.to_owned()));
+                add(Some(read.map(|it| &**it).collect()), made);
             }
-        }
-        let mut found = BTreeSet::from([name.to_owned()]);
-        while let Some(next) =
-            steps.iter().position(|(read, _)| read.iter().any(|it| found.contains(*it)))
-        {
-            found.insert(steps.swap_remove(next).1);
         }
         found
     }

@@ -16,7 +16,7 @@ mod dependence;
 mod side_branches;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bpmn::{
     Approval, Definition, ElementIndex, ElementKind, Expression, ExpressionLanguage, JobTask,
@@ -65,6 +65,8 @@ pub struct Model {
     gives_back: bool,
     /// The variables of each sub-process with parallel runs.
     runs: BTreeMap<ElementIndex, RunNames>,
+    /// Found when they are first needed, once all expressions are parsed.
+    derivations: OnceLock<Vec<dependence::Derivation>>,
     form: ReadyForm,
     node_forms: node_forms::ReadyNodeForms,
 }
@@ -144,6 +146,7 @@ impl Model {
             uel,
             event_starts,
             guarded,
+            derivations: OnceLock::new(),
             readers: Vec::new(),
             end_readers: Vec::new(),
             main,

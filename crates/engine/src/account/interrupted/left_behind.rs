@@ -33,6 +33,12 @@ struct Cut {
     at: u64,
 }
 
+impl Cut {
+    fn at(ctx: &Ctx<'_>, spot: Spot) -> Option<Self> {
+        by_event(ctx, spot).or_else(|| in_replaced_flow(ctx, spot)).or_else(|| by_race(ctx, spot))
+    }
+}
+
 /// The nodes that the flow has gone on without, from one visit on.
 pub(in crate::account) struct LeftBehind<'c> {
     cut: Cut,
@@ -43,8 +49,7 @@ pub(in crate::account) struct LeftBehind<'c> {
 impl<'c> LeftBehind<'c> {
     /// Leaves out the nodes that have been waived since, and the visits of an earlier round.
     pub(in crate::account) fn at(ctx: &'c Ctx<'_>, spot: Spot) -> Option<Self> {
-        let cut = by_event(ctx, spot).or_else(|| in_replaced_flow(ctx, spot));
-        Self::of(ctx, spot, cut.or_else(|| by_race(ctx, spot))?)
+        Self::of(ctx, spot, Cut::at(ctx, spot)?)
     }
 
     fn of(ctx: &'c Ctx<'_>, spot: Spot, cut: Cut) -> Option<Self> {
@@ -120,10 +125,14 @@ impl<'c> LeftBehind<'c> {
 /// The variables that have changed since the flow went on without the nodes at and behind a visit, and that those
 /// guard, if only as a source.
 pub(in crate::account) fn changed_since(ctx: &Ctx<'_>, spot: Spot) -> Vec<Arc<str>> {
-    let Some(left) = LeftBehind::at(ctx, spot) else { return Vec::new() };
+    let Some(cut) = Cut::at(ctx, spot) else { return Vec::new() };
     let state = ctx.state();
     let waived = state.account().waived_at(DebtKind::Value, spot.visit(state).gave).unwrap_or(0);
-    let mut changed = rests::changed(state, left.cut.branch, waived.max(left.cut.at), 0);
+    let mut changed = rests::changed(state, cut.branch, waived.max(cut.at), 0);
+    // Finding the nodes takes far longer than this.
+    changed.retain(|it| ctx.model.made_of(&it.name).iter().any(|it| choices::is_guarded(ctx, it)));
+    let left = if changed.is_empty() { None } else { LeftBehind::of(ctx, spot, cut) };
+    let Some(left) = left else { return Vec::new() };
     changed.retain(|it| {
         let is_change = it.was_set()
             || derived::is_expected(ctx, &it.name)

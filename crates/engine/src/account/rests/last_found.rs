@@ -1,0 +1,30 @@
+//! A step asks several times what is outdated before it records the next fact. Finding that out is most of its work.
+
+use std::cell::RefCell;
+
+use crate::account::Entry;
+use crate::ctx::Ctx;
+use crate::key::{LocalId, Millis};
+
+/// All that can change within a step and alter the answer: the revision, the branch, and the two clocks.
+type Question = (u64, Option<LocalId>, [Millis; 2]);
+
+/// The last question with its answer.
+#[derive(Default)]
+pub(crate) struct LastFound(RefCell<Option<(Question, Vec<Entry>)>>);
+
+pub(super) fn or_find(
+    ctx: &Ctx<'_>,
+    to: Option<LocalId>,
+    find: impl FnOnce() -> Vec<Entry>,
+) -> Vec<Entry> {
+    // The answers of Java code hold for one move only.
+    if !ctx.answers.is_empty() {
+        return find();
+    }
+    let question = (ctx.state().revision(), to, [ctx.now, ctx.clock]);
+    let known = ctx.outdated.0.take().filter(|it| it.0 == question);
+    let found = known.map_or_else(find, |it| it.1);
+    ctx.outdated.0.replace(Some((question, found.clone())));
+    found
+}
