@@ -128,9 +128,10 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     }
     found.retain(|node, it| {
         let is_left_over = || {
-            objections::unanswered_at(ctx, *node)
-                .iter()
-                .any(|vote| state.decisions().contains(vote) && is_last_word(ctx, vote))
+            let is_own =
+                |vote: &Transition| state.decisions().contains(vote) && is_last_word(ctx, vote);
+            objections::unanswered_at(ctx, *node).iter().any(is_own)
+                || objections::may_have_forgotten(ctx, *node)
         };
         if account.has_refusal() && !it.ends_with_refusal && is_left_over() {
             (it.has_refusal, it.ends_with_refusal) = (true, true);
@@ -176,7 +177,8 @@ fn with_refusal(ctx: &Ctx<'_>, calls: Vec<Called>) -> Vec<(Called, bool)> {
             let votes = there.state().decisions();
             let own = votes.iter().filter(is_lost).map(|it| guards(there, it.element));
             let below = with_refusal(there, objections::calls(there)).into_iter().map(|it| it.1);
-            let guards = own.chain(below).max();
+            let forgotten = objections::forgets(there.state(), 0).then_some(true);
+            let guards = own.chain(below).chain(forgotten).max();
             answered.extend(votes.iter().filter(|it| !is_retracted(it)).map(place));
             guards
         };

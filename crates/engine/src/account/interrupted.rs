@@ -15,7 +15,8 @@ use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
 use super::way::is_decision;
 use super::words::{is_approval, is_yes};
 use super::{
-    Entry, Point, called, calls, choices, derived, has_effect, pays, refusals, waivers, way,
+    Entry, Point, called, calls, choices, derived, has_effect, objections, pays, refusals, waivers,
+    way,
 };
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -196,7 +197,8 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         last.is_some_and(|last| refusals::is_refused(ctx, last) && is_meanwhile(last.gave))
             || is_owed_in_call(ctx, it, *node, is_paid)
             || (is_paid && open_votes::has_reject(ctx, *node, it.at))
-            || (is_paid && !super::objections::unanswered_at(ctx, *node).is_empty())
+            || (is_paid && !objections::unanswered_at(ctx, *node).is_empty())
+            || (is_paid && objections::may_have_forgotten(ctx, *node))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at)
                     && last.is_none_or(|last| last.number < visit)

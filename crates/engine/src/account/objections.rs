@@ -9,7 +9,7 @@ use crate::approval::lost_refusals::{is_going_back, is_retracted, refuses};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::{BackKind, UndoneBy};
-use crate::instance::{Doer, Transition, Undoer};
+use crate::instance::{Doer, Instance, Transition, Undoer};
 use crate::key::{Key, Millis};
 
 /// The person whose return, reject or retract has undone a decision.
@@ -32,7 +32,39 @@ pub(crate) fn needs_person(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
         how => matches!(how, UndoneBy::Ended(_)),
     };
     let counts = |it: &Transition| undoer(it).is_some() || it.undone.as_ref().is_some_and(is_moved);
-    rules_of(ctx, node).on_reject != OnReject::Line && !unanswered(ctx, node, counts).is_empty()
+    rules_of(ctx, node).on_reject != OnReject::Line
+        && (!unanswered(ctx, node, counts).is_empty() || may_have_forgotten(ctx, node))
+}
+
+/// True if what people have said at a node was undone since the last new submit, and a refusal may be among the
+/// decisions that the instance, or an earlier one of its call, no longer keeps.
+pub(super) fn may_have_forgotten(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let (state, finished) = (ctx.state(), finished_at(ctx.state(), node));
+    let since = state.account().submitted_at().max(finished.unwrap_or(0));
+    let of_call = |there: &Ctx<'_>, shared: Shared| shared.request && forgets(there.state(), 0);
+    (state.lost_say_at(node).is_some_and(|it| it.1 > since) && forgets(state, since))
+        || (finished.is_none() && earlier_call::replaced(ctx, of_call).contains(&true))
+}
+
+/// True if an instance may have forgotten a refusal that was made or undone after a revision.
+pub(super) fn forgets(state: &Instance, since: u64) -> bool {
+    state.account().has_refusal() && state.decisions_gap() > since
+}
+
+/// The same for a called instance, and all below it.
+fn forgets_in(ctx: &Ctx<'_>, child: Key) -> bool {
+    let read = |there: &Ctx<'_>| {
+        forgets(there.state(), 0) || calls(there).iter().any(|it| forgets_in(there, it.child))
+    };
+    inside(ctx, child, read).unwrap_or(true)
+}
+
+/// When the last visit began in which people have decided a node.
+fn finished_at(state: &Instance, node: ElementIndex) -> Option<u64> {
+    let visits = state.visits_that_stand().into_iter().map(|it| it.1);
+    let finished =
+        visits.filter(|it| it.element == node && !it.decided.is_empty() && it.done.is_some());
+    finished.map(|it| it.gave).max()
 }
 
 fn unanswered(
@@ -46,11 +78,7 @@ fn unanswered(
             there.state().decisions().iter().filter(|it| it.element == node).cloned(),
         ))
     };
-    let state = ctx.state();
-    let visits = state.visits_that_stand().into_iter().map(|it| it.1);
-    let finished =
-        visits.filter(|it| it.element == node && !it.decided.is_empty() && it.done.is_some());
-    let finished = finished.map(|it| it.gave).max();
+    let (state, finished) = (ctx.state(), finished_at(ctx.state(), node));
     let earlier =
         if finished.is_none() { earlier_call::replaced(ctx, of_call) } else { Vec::new() };
     let own = state.decisions().iter().filter(|it| {
@@ -58,9 +86,15 @@ fn unanswered(
             && Some(it.revision) > finished
             && it.undone.as_ref().is_none_or(|it| it.revision > state.account().submitted_at())
     });
+    // Somebody in a temporary step, or who was added, speaks only for themselves.
+    let speaks_for_all = |vote: &Transition| {
+        rules_of(ctx, node).mode == Mode::Any
+            && !state.account().may_have_taken_steps()
+            && state.ever_added_at(node).all(|it| it.person != vote.operator)
+    };
     let mut found: Vec<Transition> = Vec::new();
     for vote in earlier.iter().rev().flatten().flatten().chain(own).filter(|it| !is_retracted(it)) {
-        let decides_node = !refuses(vote) && rules_of(ctx, node).mode == Mode::Any;
+        let decides_node = !refuses(vote) && speaks_for_all(vote);
         found.retain(|it| !decides_node && it.operator != vote.operator);
         if refuses(vote) && counts(vote) {
             found.push(vote.clone());
@@ -129,7 +163,7 @@ pub(super) fn refusals_in(ctx: &Ctx<'_>, child: Key, counts: Pick) -> Vec<Refuse
 }
 
 /// True if a person has returned the request since a revision, or if they or their stand-in have refused it, here
-/// or in a call.
+/// or in a call. Also true if nobody knows any more.
 pub(crate) fn has_objected(ctx: &Ctx<'_>, person: &str, since: u64) -> bool {
     let has_returned = |vote: &Transition| {
         let is_return =
@@ -137,8 +171,12 @@ pub(crate) fn has_objected(ctx: &Ctx<'_>, person: &str, since: u64) -> bool {
         undoer(vote) == Some(person) && vote.undone.as_ref().is_some_and(is_return)
     };
     let own = refusals(ctx, |_, _| true).into_iter().filter(|it| it.revision > since);
-    let later = calls(ctx).into_iter().filter(|it| it.at > since);
-    let mut all = own.chain(later.flat_map(|it| refusals_in(ctx, it.child, |_, _| true)));
-    ctx.state().decisions().iter().any(has_returned)
+    let (state, later) = (ctx.state(), calls(ctx));
+    let mut later = later.iter().filter(|it| it.at > since);
+    let mut all = own.chain(later.clone().flat_map(|it| refusals_in(ctx, it.child, |_, _| true)));
+    state.decisions().iter().any(has_returned)
+        || state.decisions_gap().min(state.account().cut_at()) > since
+        || forgets(state, since)
+        || later.any(|it| forgets_in(ctx, it.child))
         || all.any(|it| it.people.iter().any(|it| it == person))
 }

@@ -107,20 +107,39 @@ fn she_does_not_overrule_her_manager_by_asking_again() {
     assert_eq!(family.state(), "pay");
 }
 
+const LATER_FEE: &str = "<extensionElements><form:fields xmlns:form=\"https://quorate.dev/form\">\
+    <form:field name=\"amount\" type=\"number\"/>\
+    <form:field name=\"fee\" type=\"number\" later=\"true\"/></form:fields></extensionElements>";
+
 #[test]
 fn a_new_submit_that_fills_a_later_field_asks_again() {
-    const FORM: &str = "<extensionElements><form:fields xmlns:form=\"https://quorate.dev/form\">\
-        <form:field name=\"amount\" type=\"number\"/>\
-        <form:field name=\"fee\" type=\"number\" later=\"true\"/></form:fields></extensionElements>";
     for guard in ["+guarded=*", ""] {
         for (sent, wanted) in [("$fee=9000", "a"), ("", "b")] {
             let mut family = started(&format!(
-                "{FORM}\nstart s -> d\nuser d assignee=$INITIATOR -> a\nuser a who=boss {guard} -> b
+                "{LATER_FEE}\nstart s -> d\nuser d assignee=$INITIATOR -> a\nuser a who=boss {guard} -> b
                 user b who=bob back.resubmit=straight_back -> pay"
             ));
             family.caller("complete d user=ines; complete a user=boss; return b user=bob to=d");
             family.caller(&format!("complete d user=ines {sent}"));
             assert_eq!(family.state(), wanted, "{guard}");
         }
+    }
+}
+
+#[test]
+fn a_rework_that_fills_a_later_field_asks_again() {
+    for (acts, wanted) in [
+        ("complete b user=bob decision=reject; complete fix user=ines $fee=9000", "a"),
+        ("complete b user=bob decision=reject; complete fix user=ines", "b"),
+        ("complete b user=bob $fee=5", "receipt"),
+        ("complete b user=bob; complete receipt user=ines $fee=5", "pay"),
+    ] {
+        let mut family = started(&format!(
+            "{LATER_FEE}\nstart s -> d\nuser d assignee=$INITIATOR -> a\nuser a who=boss +guarded=* -> b
+            user b who=bob -> x\nxor x -> fix [= decision = \"reject\"], receipt default
+            user fix assignee=$INITIATOR -> b\nuser receipt assignee=$INITIATOR -> pay"
+        ));
+        family.caller(&format!("complete d user=ines; complete a user=boss; {acts}"));
+        assert_eq!(family.state(), wanted, "{acts}");
     }
 }

@@ -354,3 +354,50 @@ fn the_move_that_the_incident_names_lets_the_node_decide() {
         assert_eq!(request.family.state(), wanted);
     }
 }
+
+#[test]
+fn an_approval_in_a_step_or_of_an_added_person_answers_no_refusal() {
+    let process = format!(
+        "{MANAGER} -> v\nuser v who=ann,bob +onReject=previous deadline=PT1H/pass -> pay\n{PAY}"
+    );
+    for acts in [
+        "insert user=max who=zed before=v; complete m user=max; complete v user=zed",
+        "complete m user=max; add v user=bob who=zed at=before; complete v user=zed",
+    ] {
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.caller("complete m user=max; complete v user=ann decision=reject");
+        let told = family.caller(acts);
+        assert!(!told.contains('!'), "{told}");
+        family.caller("wait 3600001");
+        let mut incidents = family.members[0].instance.incidents().values();
+        assert!(incidents.any(|it| it.code == IncidentCode::NoParticipant), "{acts}");
+    }
+}
+
+#[test]
+fn a_refusal_outlasts_more_decisions_than_an_instance_keeps() {
+    let board = Vec::from_iter((0..21).map(|it| format!("p{it}")));
+    let round = |change: &str| {
+        Vec::from_iter(board.iter().map(|it| format!("complete m user={it} {change}"))).join("; ")
+    };
+    for (task, change) in [
+        ("deadline=PT1H/pass -> pay", ""),
+        ("-> pay\nboundary t on=v duration=PT1H -> pay", ""),
+        ("+guarded=amount -> pay", "$risky=false"),
+    ] {
+        for (act, is_paid) in
+            [("complete v user=ann decision=reject", false), ("return v user=ann to=m", true)]
+        {
+            let process = format!(
+                "start s -> m\nuser m who={} +mode=all -> x\nxor x -> v [= risky], pay default
+                user v who=ann +onReject=previous {task}\n{PAY}",
+                board.join(",")
+            );
+            let mut family = Family::start(&process, "start s -> e\nend e");
+            family.members[0].may_stop = true;
+            family.caller(&format!("{}; {act}; {}", round("$risky=true"), round(change)));
+            family.caller("wait 3600001");
+            assert_eq!(family.state() == "pay", is_paid, "{task} {act}: {}", family.state());
+        }
+    }
+}

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use bpmn::ElementIndex;
 
-use super::is_field_of_start;
+use super::{is_field_of_draft, is_field_of_start};
 use crate::account::words::EVERY;
-use crate::account::{called, locals};
+use crate::account::{Point, called, can_reach, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
-use crate::instance::{Holder, Instance};
+use crate::instance::{Holder, Instance, Visit};
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
 
@@ -41,7 +41,7 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let is_of_initiator = || {
         let until = ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at);
         let mut names = locals::mapped_out_to(ctx.model, name).into_iter();
-        names.any(|it| is_entered_for_initiator(ctx, it, until))
+        names.any(|it| is_entered_for_initiator(ctx, it, until) || is_filled_in_rework(ctx, it))
     };
     let guarded = &rules_of(ctx, node).guarded;
     guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_initiator())))
@@ -66,6 +66,20 @@ pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, un
             || it.tasks.iter().any(|(node, at)| *at < until && asks(*node))
     });
     is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
+}
+
+/// True if the initiator has first filled a field of her draft in a task from which a line leads back to others.
+fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
+    let sent = ctx.state().account().request().and_then(|it| Some((it, *it.sent.get(name)?)));
+    let Some((request, sent)) = sent.filter(|_| is_field_of_draft(ctx, name)) else { return false };
+    let visits = ctx.state().visits_that_stand();
+    let visits = || visits.iter().map(|it| it.1).filter(|it| it.gave <= sent);
+    let is_hers = |it: &&Visit| request.tasks.contains_key(&it.element);
+    let was_asked = |it: &&Visit| !is_hers(it) && (it.done.is_some() || !it.called.is_empty());
+    visits().filter(is_hers).filter(|it| it.left == 0 || sent <= it.left).any(|rework| {
+        let ahead = can_reach(ctx.model.definition(), [Point::Out(rework.element)], None);
+        visits().filter(was_asked).any(|it| ahead.contains(&Point::In(it.element)))
+    })
 }
 
 /// True if a node guards a variable, or a field that it is calculated from.
