@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
+use expr::Value;
 
 use super::words::{EVERY, is_approval};
 use super::{Entry, Point, called, can_approve, handed_in, locals, refusals, rests, waivers, way};
@@ -303,7 +304,8 @@ fn changed_since_start(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     changed.retain(|it| {
         (guarded.contains(&*it.name) && !own_values::agrees(ctx, branch, &it.name))
             || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
-            || (it.was_set() && (outdates_caller(ctx, it) || handed_in::is_stale(ctx, it)))
+            || outdates_caller(ctx, it)
+            || handed_in::is_stale(ctx, it)
     });
     changed.iter().map(|it| it.name.to_string()).collect()
 }
@@ -325,6 +327,11 @@ pub(super) fn as_if_handed_back<T>(
             change.was(value)
                 && handed(model, call.element, name).iter().any(|it| **it == *change.name)
         });
+        let is_empty =
+            state.variable(call.branch, &change.name).is_none_or(|it| *it == Value::Null);
+        if !change.was_set() && is_empty && takes_first_value(caller, call.element, &change.name) {
+            copies.insert(change.name.clone(), Value::Null);
+        }
         copies.values_mut().for_each(|it| *it = now.clone());
         let mut then = Ctx::new(model, ctx.library, state, ctx.now, ctx.limits, &Command::Cancel);
         let mut around = copies.clone();
@@ -333,9 +340,22 @@ pub(super) fn as_if_handed_back<T>(
         });
         then.set_variables(call.branch, &copies);
         then.set_variables_around(call.branch, &around);
+        for field in model.definition().form.iter().filter(|it| it.calculate.is_some()) {
+            let [old, new] = [state, then.state()].map(|it| it.variable(call.branch, &field.name));
+            copies.extend(
+                new.filter(|_| old != new).map(|it| (field.name.as_str().into(), it.clone())),
+            );
+        }
         Some(read(&then, call, &copies))
     });
     found.flatten()
+}
+
+/// True for a field of the form, or another variable whose first value counts, if a call hands it back without naming it.
+fn takes_first_value(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
+    let source = ctx.element(call);
+    (ctx.model.field(name).is_some() || super::derived::is_expected(ctx, name))
+        && matches!(&source.kind, ElementKind::CallActivity(it) if called::takes_all(source, it))
 }
 
 /// True if a change would outdate a choice on the way to the call.

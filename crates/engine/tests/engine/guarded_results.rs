@@ -1,5 +1,7 @@
 //! A guard on a computed result holds for its sources, unless the result is known to stay the same.
 
+use engine::IncidentCode;
+
 use crate::computed_values::computes;
 use crate::derived_values::{IDLE, mapping};
 use crate::one_account::Family;
@@ -436,5 +438,54 @@ fn a_raised_item_comes_to_the_guard_of_the_total() {
             family.caller("complete b user=bob");
         }
         assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn the_first_value_of_a_source_is_a_change() {
+    let total = script("k", "total", SUM, "g");
+    for (sent, wanted) in [("$fee=9000", "g"), ("$fee=0", "c"), ("$note=1", "c")] {
+        let mut family = approved(&total, "");
+        family.caller(&format!("complete b user=bob {sent}"));
+        assert_eq!(family.state(), wanted, "{sent}");
+    }
+}
+
+const SUM: &str = "amount + (if fee = null then 0 else fee)";
+const PAYS: &str = "start s -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e";
+
+/// The settings of a process whose form calculates `total`.
+fn form(rule: &str) -> String {
+    format!(
+        "<extensionElements><form:fields xmlns:form=\"https://quorate.dev/form\">\
+        <form:field name=\"amount\" type=\"number\"/><form:field name=\"fee\" type=\"number\" later=\"true\"/>\
+        <form:field name=\"total\" type=\"number\" calculate=\"= {SUM}\"/></form:fields>{rule}</extensionElements>"
+    )
+}
+
+#[test]
+fn a_call_pays_no_new_source_of_a_result_that_its_caller_guards() {
+    let by_form = format!("{}\nstart s -> g", form(""));
+    for head in [by_form, format!("start s -> k\n{}", script("k", "total", SUM, "g"))] {
+        for (sent, is_paid) in [("$amount=9000", false), ("$fee=9000", false), ("$fee=0", true)] {
+            let mut family =
+                Family::start(&format!("{head}\n{CFO} -> c\nCALL\nflow c -> e\nend e"), PAYS);
+            family.caller("complete g user=cfo");
+            let told = family.child(&format!("complete b user=bob {sent}"));
+            assert_eq!(told.contains("FIELD_NOT_ALLOWED"), !is_paid, "{sent}: {told}");
+            assert_eq!(family.members[1].nodes(), [if is_paid { "pay" } else { "b" }]);
+        }
+    }
+}
+
+#[test]
+fn a_rule_reads_a_calculated_field_with_the_sources_that_a_call_has() {
+    let rule = "<quorate:rule id=\"r\" kind=\"approval_before_payment\" people=\"cfo\" when=\"= total > 1000\"/>";
+    for (sent, is_stopped) in [("$amount=9000", true), ("$fee=9000", true), ("$amount=90", false)] {
+        let mut family =
+            Family::start(&format!("{}\nstart s -> c\nCALL\nflow c -> e\nend e", form(rule)), PAYS);
+        family.child(&format!("complete b user=bob {sent}"));
+        let mut incidents = family.members[1].instance.incidents().values();
+        assert_eq!(incidents.any(|it| it.code == IncidentCode::RuleBroken), is_stopped, "{sent}");
     }
 }

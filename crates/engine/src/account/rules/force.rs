@@ -14,6 +14,7 @@ use crate::account::{called, calls, copies};
 use crate::command::{DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate;
+use crate::data::fields::calculate;
 use crate::directory::Directory;
 use crate::event::RulesInherited;
 use crate::instance::Instance;
@@ -191,9 +192,15 @@ impl Force {
         callers.find_map(|it| it.1.initiator()).or(ctx.state().initiator())
     }
 
-    /// A variable as a branch sees it. If the instance has none of that name, its callers may have. Their calls may
-    /// have handed it in under another, and then people see that copy.
+    /// A variable as a branch sees it.
     pub(super) fn value(&self, ctx: &Ctx<'_>, branch: Option<LocalId>, name: &str) -> Value {
+        self.calculated_anew(ctx, branch, name)
+            .unwrap_or_else(|| self.stored_value(ctx, branch, name))
+    }
+
+    /// If the instance has no variable of that name, its callers may have. Their calls may have handed it in under
+    /// another, and then people see that copy.
+    fn stored_value(&self, ctx: &Ctx<'_>, branch: Option<LocalId>, name: &str) -> Value {
         let state = ctx.state();
         let own =
             |name| branch.map_or_else(|| of_process(state, name), |it| state.variable(it, name));
@@ -212,6 +219,19 @@ impl Force {
         let copy = branch.and_then(|it| copy(ctx, it, name).or_else(|| copy_in_callers(ctx, name)));
         copy.or_else(|| own(name).or_else(of_callers).or_else(of_calls).cloned())
             .unwrap_or(Value::Null)
+    }
+
+    /// The value that a caller's calculated field will get, because a called instance has changed its sources.
+    fn calculated_anew(&self, ctx: &Ctx<'_>, branch: Option<LocalId>, name: &str) -> Option<Value> {
+        let is_calculated =
+            |model: &Model| model.field(name).is_some_and(|it| it.calculate.is_some());
+        let (model, caller) = self.callers.iter().find(|it| is_calculated(&it.0))?;
+        if is_calculated(ctx.model) || ctx.state().has_changed_since_start(name) {
+            return None;
+        }
+        let source = |name: &str| self.stored_value(ctx, branch, name);
+        let found = calculate::result_for(model, ctx.limits, name, source);
+        found.filter(|it| Some(it) != of_process(caller, name))
     }
 
     /// The values of a rule's request. If a branch sees other ones, as its own variables or in a called instance,

@@ -142,6 +142,21 @@ pub(crate) fn absent(model: &Model, limits: &Limits, layers: &[&Variables]) -> V
     found.absent.into_iter().map(|at| fields[at].name.clone()).collect()
 }
 
+/// What a calculated field would be if the entered fields had these values. None for any other variable.
+pub(crate) fn result_for(
+    model: &Model,
+    limits: &Limits,
+    name: &str,
+    value: impl Fn(&str) -> Value,
+) -> Option<Value> {
+    model.field(name)?.calculate.as_ref()?;
+    let entered = model.definition().form.iter().filter(|it| it.calculate.is_none());
+    let entered = entered.map(|it| (it.name.as_str().into(), value(&it.name))).collect();
+    let mut values = values_of(model, &[&entered]);
+    calculate(model, limits, &mut values);
+    values.remove(name)
+}
+
 /// A row with another value in one cell.
 pub(super) fn with(row: &Value, column: &str, value: Value) -> Value {
     let mut row = row.clone();
