@@ -20,6 +20,7 @@ use crate::back::{self, rules_of};
 use crate::command::{Command, DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate;
+use crate::data::fields::calculate;
 use crate::element::compensation::has_own_handler;
 use crate::event::DebtKind;
 use crate::instance::{Activity, Instance, Visit};
@@ -260,13 +261,12 @@ pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bo
 }
 
 /// True if a variable counts for a call even while it has no value: it is a field of either start, or the called
-/// process names it in `guarded`.
+/// process awaits it.
 pub(super) fn expects(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     let model = process_of(ctx, call).and_then(|it| ctx.library.model(&it));
     rests::is_field_of_start(ctx.model, name)
         || model.is_some_and(|it| {
-            let is_named =
-                |name: &String| it.guarded().contains(name) || rests::is_field_of_start(&it, name);
+            let is_named = |name: &String| it.awaits(name) || rests::is_field_of_start(&it, name);
             handed(ctx.model, call, name).iter().any(is_named)
         })
 }
@@ -340,12 +340,7 @@ pub(super) fn as_if_handed_back<T>(
         });
         then.set_variables(call.branch, &copies);
         then.set_variables_around(call.branch, &around);
-        for field in model.definition().form.iter().filter(|it| it.calculate.is_some()) {
-            let [old, new] = [state, then.state()].map(|it| it.variable(call.branch, &field.name));
-            copies.extend(
-                new.filter(|_| old != new).map(|it| (field.name.as_str().into(), it.clone())),
-            );
-        }
+        copies.extend(calculate::changed(model, state, then.state()));
         Some(read(&then, call, &copies))
     });
     found.flatten()

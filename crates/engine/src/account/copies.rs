@@ -10,6 +10,7 @@ use crate::back::Spot;
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
 use crate::data::computed;
+use crate::data::fields::calculate;
 use crate::event::DebtKind;
 use crate::instance::{Change, Holder, Instance, Visit, kept};
 use crate::key::LocalId;
@@ -71,6 +72,7 @@ fn would_outdate(ctx: &Ctx<'_>, work: LocalId, levels: &[(Spot, LocalId)], name:
         then.set_variables_around(spot.branch, &sources);
         names.extend(sources.keys().map(ToString::to_string));
     }
+    names.extend(calculate::changed(ctx.model, state, then.state()).map(|it| it.0.to_string()));
     let is_of_copy = |it: &String| names.contains(it);
     let is_outside = |node| {
         let holds = |it: &(Spot, LocalId)| it.0.visit(state).element == node;

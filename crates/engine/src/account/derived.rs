@@ -25,11 +25,10 @@ use super::{Entry, calls, copies, locals, rests, reused, times, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate::DECISIONS;
 use crate::data::{computed, evaluate};
 use crate::element::io_mapping;
 use crate::event::DebtKind;
-use crate::instance::{DECISION, Instance, Visit};
+use crate::instance::{Instance, Visit};
 use crate::model;
 
 /// The first step of each chain that ends in an outdated choice at one of these visits.
@@ -122,20 +121,9 @@ fn is_written_back(ctx: &Ctx<'_>, step: Step<'_>, name: &str, cause: &Stale) -> 
     })
 }
 
-/// True for a variable whose first value is a change too: a node names it, or the start has left its field empty, or
-/// it comes from outside and a node names what is made of it.
+/// True for a variable whose first value is a change too: the process awaits it, or the start has left its field empty.
 pub(super) fn is_expected(ctx: &Ctx<'_>, name: &str) -> bool {
-    let model = ctx.model;
-    let is_source = || {
-        let mut results = model.definition().elements.iter().flat_map(model::results);
-        ![DECISION, DECISIONS].contains(&name)
-            && !model.verdicts().contains(name)
-            && results.all(|it| it != name)
-            && !model.made_of(name).is_disjoint(model.guarded())
-    };
-    model.guarded().contains(name)
-        || model.field(name).is_some_and(|it| !it.later)
-        || (model.guards_derived() && is_source())
+    ctx.model.awaits(name) || ctx.model.field(name).is_some_and(|it| !it.later)
 }
 
 struct Walk<'w, 'a> {

@@ -7,6 +7,8 @@ use expr::Value;
 
 use super::{Model, Role, locals, results, sources};
 use crate::command::Variables;
+use crate::data::evaluate::DECISIONS;
+use crate::instance::DECISION;
 
 /// A variable that the file makes of others.
 #[derive(Debug)]
@@ -27,6 +29,24 @@ impl Model {
             found.insert(open.swap_remove(next).made.clone());
         }
         found
+    }
+
+    /// True for a variable that a guard names, and for one from outside of which the file makes what a guard or a
+    /// rule names.
+    pub(crate) fn awaits(&self, name: &str) -> bool {
+        let is_named = |made: &String| {
+            let mut ruled = self.rule_conditions.values().flat_map(|it| it.names());
+            self.guarded.contains(made) || (made != name && ruled.any(|it| **it == **made))
+        };
+        let is_from_outside = || {
+            let mut results = self.definition.elements.iter().flat_map(results);
+            ![DECISION, DECISIONS].contains(&name)
+                && !self.verdicts.contains(name)
+                && results.all(|it| it != name)
+        };
+        let has_names = !self.guarded.is_empty() || !self.rule_conditions.is_empty();
+        self.guarded.contains(name)
+            || (has_names && is_from_outside() && self.made_of(name).iter().any(is_named))
     }
 
     fn find_derivations(&self) -> Vec<Derivation> {

@@ -221,17 +221,16 @@ impl Force {
             .unwrap_or(Value::Null)
     }
 
-    /// The value that a caller's calculated field will get, because a called instance has changed its sources.
+    /// The value that a calculated field would have with the copies of its sources that a branch sees. None if
+    /// that is its present value, or if the branch sees a changed copy of the field itself.
     fn calculated_anew(&self, ctx: &Ctx<'_>, branch: Option<LocalId>, name: &str) -> Option<Value> {
-        let is_calculated =
-            |model: &Model| model.field(name).is_some_and(|it| it.calculate.is_some());
-        let (model, caller) = self.callers.iter().find(|it| is_calculated(&it.0))?;
-        if is_calculated(ctx.model) || ctx.state().has_changed_since_start(name) {
-            return None;
-        }
-        let source = |name: &str| self.stored_value(ctx, branch, name);
-        let found = calculate::result_for(model, ctx.limits, name, source);
-        found.filter(|it| Some(it) != of_process(caller, name))
+        let callers = self.callers.iter().map(|(model, state)| (model.as_ref(), state));
+        let mut line = [(ctx.model, ctx.state())].into_iter().chain(callers);
+        let (model, state) =
+            line.find(|it| it.0.field(name).is_some_and(|it| it.calculate.is_some()))?;
+        let stored = |name: &str| self.stored_value(ctx, branch, name);
+        let present = of_process(state, name).filter(|it| **it == stored(name))?;
+        calculate::result_for(model, ctx.limits, name, stored).filter(|it| it != present)
     }
 
     /// The values of a rule's request. If a branch sees other ones, as its own variables or in a called instance,

@@ -142,19 +142,32 @@ pub(crate) fn absent(model: &Model, limits: &Limits, layers: &[&Variables]) -> V
     found.absent.into_iter().map(|at| fields[at].name.clone()).collect()
 }
 
-/// What a calculated field would be if the entered fields had these values. None for any other variable.
+/// What a calculated field would be if the entered fields had these values.
 pub(crate) fn result_for(
     model: &Model,
     limits: &Limits,
     name: &str,
     value: impl Fn(&str) -> Value,
 ) -> Option<Value> {
-    model.field(name)?.calculate.as_ref()?;
     let entered = model.definition().form.iter().filter(|it| it.calculate.is_none());
     let entered = entered.map(|it| (it.name.as_str().into(), value(&it.name))).collect();
     let mut values = values_of(model, &[&entered]);
     calculate(model, limits, &mut values);
     values.remove(name)
+}
+
+/// The calculated fields that have other values in a later state, with those.
+pub(crate) fn changed(
+    model: &Model,
+    before: &Instance,
+    after: &Instance,
+) -> impl Iterator<Item = (Arc<str>, Value)> {
+    let calculated = model.definition().form.iter().filter(|it| it.calculate.is_some());
+    calculated.filter_map(move |field| {
+        let [old, new] =
+            [before, after].map(|it| it.variable_in(Instance::ROOT_REGION, &field.name));
+        new.filter(|_| old != new).map(|it| (field.name.as_str().into(), it.clone()))
+    })
 }
 
 /// A row with another value in one cell.
