@@ -2,6 +2,8 @@
 //!
 //! Each has its own copy of the variables, so the names are followed through the mappings of the call.
 
+mod as_if;
+mod names;
 mod results;
 mod own_values;
 mod withheld;
@@ -12,15 +14,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
-use expr::Value;
 
 use super::words::{EVERY, is_approval};
-use super::{Entry, Point, called, can_approve, handed_in, locals, refusals, rests, waivers, way};
+use super::{Entry, Point, called, can_approve, handed_in, refusals, rests, waivers, way};
 use crate::back::{self, rules_of};
-use crate::command::{Command, DefinitionRef, Variables};
+use crate::command::{DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate;
-use crate::data::fields::calculate;
 use crate::element::compensation::has_own_handler;
 use crate::event::DebtKind;
 use crate::instance::{Activity, Instance, Visit};
@@ -30,8 +30,12 @@ use crate::model::Model;
 use crate::rejection::Rejection;
 use crate::rights::reserved::has_own_form;
 
+use as_if::as_if_handed_back;
+pub(super) use as_if::holds_once_handed_back;
+pub(super) use names::renamed;
+pub(crate) use names::{gets_as_it_is, handed, is_shared};
 pub(super) use other_people::have_chosen_people;
-pub(crate) use own_values::{inputs, outputs};
+pub(crate) use own_values::{in_caller, inputs, outputs};
 pub(crate) use results::{
     computes, has_guards, has_guards_below, has_rules, is_any_caller, is_named_by_called,
     is_named_by_callers, keeps, leads_to_payment, records_work,
@@ -42,37 +46,6 @@ pub(super) use withheld::withheld;
 
 /// The id of the debt for values that were approved in a caller.
 pub(crate) const OF_CALLERS: u64 = 0;
-
-/// The names under which a called instance gets a variable, or something made of it.
-pub(super) fn handed(model: &Model, element: ElementIndex, name: &str) -> Vec<String> {
-    let source = model.definition().element(element);
-    let ElementKind::CallActivity(call) = &source.kind else { return Vec::new() };
-    let mut names = vec![name.to_owned()];
-    let mut found = Vec::from_iter(call.all_in.then(|| name.to_owned()));
-    let gets_locals = call.all_in || call.own.hands_over;
-    let item = locals::item_of(model, element, name);
-    names.extend(item.cloned());
-    found.extend(item.filter(|_| gets_locals).cloned());
-    let locals = source.extras().inputs.iter().map(|it| (it, gets_locals));
-    let given = call.own.inputs.iter().chain(&call.inputs).map(|it| (it, true));
-    for (mapping, goes_in) in locals.chain(given) {
-        let mut read = model.read_by_mappings(std::slice::from_ref(mapping));
-        if read.any(|it| names.iter().any(|name| **it == **name)) {
-            names.extend(mapping.target.first().cloned());
-            found.extend(mapping.target.first().filter(|_| goes_in).cloned());
-        }
-    }
-    found
-}
-
-/// The name under which a call or a sub-process hands a variable in as it is, if that is another.
-pub(super) fn renamed<'m>(model: &'m Model, element: ElementIndex, name: &str) -> Option<&'m str> {
-    let source = model.definition().element(element);
-    let mut all = own_values::inputs_of(source);
-    let copy =
-        all.find(|it| it.target.len() == 1 && it.target[0] != name && model.copies(it, name))?;
-    Some(&copy.target[0])
-}
 
 /// True if a task or a rule of a called process, or of those that it calls, guards what it gets of a variable.
 /// After a new submit it is enough that people decide there.
@@ -266,7 +239,8 @@ pub(super) fn expects(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     let model = process_of(ctx, call).and_then(|it| ctx.library.model(&it));
     rests::is_field_of_start(ctx.model, name)
         || model.is_some_and(|it| {
-            let is_named = |name: &String| it.awaits(name) || rests::is_field_of_start(&it, name);
+            let is_named =
+                |name: &String| it.heeds_first_value(name) || rests::is_field_of_start(&it, name);
             handed(ctx.model, call, name).iter().any(is_named)
         })
 }
@@ -301,60 +275,18 @@ fn changed_since_start(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     let guarded = guarded_by_callers(ctx, false);
     let is_submitted = |it: &rests::Changed| it.is_submitted(ctx);
     let seen = changed.iter().any(is_submitted).then(|| guarded_by_callers(ctx, true));
-    changed.retain(|it| {
+    let all = Vec::from_iter(&changed);
+    let against = changed.iter().filter(|it| {
         (guarded.contains(&*it.name) && !own_values::agrees(ctx, branch, &it.name))
             || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
-            || outdates_caller(ctx, it)
-            || handed_in::is_stale(ctx, it)
+            || outdates_caller(ctx, it, &all)
+            || handed_in::is_stale(ctx, it, &all)
     });
-    changed.iter().map(|it| it.name.to_string()).collect()
-}
-
-/// Reads the caller as if it had the new value of a variable that it has handed in. `read` gets its call, and
-/// the variables that this changes there.
-pub(super) fn as_if_handed_back<T>(
-    ctx: &Ctx<'_>,
-    change: &rests::Changed,
-    read: impl FnOnce(&Ctx<'_>, &Activity, &Variables) -> T,
-) -> Option<T> {
-    let (parent, now) =
-        (ctx.state().parent()?, ctx.state().variable(Instance::ROOT_BRANCH, &change.name)?);
-    let found = called::inside(ctx, parent.instance, |caller| {
-        let (model, state) = (caller.model, caller.state());
-        let call = state.activity(parent.call)?;
-        let mut copies = state.variables_seen(call.branch);
-        copies.retain(|name, value| {
-            change.was(value)
-                && handed(model, call.element, name).iter().any(|it| **it == *change.name)
-        });
-        let is_empty =
-            state.variable(call.branch, &change.name).is_none_or(|it| *it == Value::Null);
-        if !change.was_set() && is_empty && takes_first_value(caller, call.element, &change.name) {
-            copies.insert(change.name.clone(), Value::Null);
-        }
-        copies.values_mut().for_each(|it| *it = now.clone());
-        let mut then = Ctx::new(model, ctx.library, state, ctx.now, ctx.limits, &Command::Cancel);
-        let mut around = copies.clone();
-        around.retain(|name, _| {
-            own_values::value_around(state, call.branch, name).is_some_and(|it| change.was(it))
-        });
-        then.set_variables(call.branch, &copies);
-        then.set_variables_around(call.branch, &around);
-        copies.extend(calculate::changed(model, state, then.state()));
-        Some(read(&then, call, &copies))
-    });
-    found.flatten()
-}
-
-/// True for a field of the form, or another variable whose first value counts, if a call hands it back without naming it.
-fn takes_first_value(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
-    let source = ctx.element(call);
-    (ctx.model.field(name).is_some() || super::derived::is_expected(ctx, name))
-        && matches!(&source.kind, ElementKind::CallActivity(it) if called::takes_all(source, it))
+    against.map(|it| it.name.to_string()).collect()
 }
 
 /// True if a change would outdate a choice on the way to the call.
-fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed) -> bool {
+fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed, all: &[&rests::Changed]) -> bool {
     let outdates = |caller: &Ctx<'_>, call: &Activity, copies: &Variables| {
         let (here, is_copy) =
             (Point::In(call.element), |it: &String| copies.contains_key(it.as_str()));
@@ -371,12 +303,12 @@ fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed) -> bool {
             || (!refusals::carries_one(caller, call.branch, here)
                 && changed_against_callers(caller, call.branch).iter().any(is_copy))
     };
-    as_if_handed_back(ctx, change, outdates) == Some(true)
+    holds_once_handed_back(ctx, (change, all), outdates)
 }
 
 /// A node of a caller whose work would stay with the old value, if that caller asked again because of a change.
 fn work_left_behind(ctx: &Ctx<'_>, change: &rests::Changed) -> Option<String> {
-    let found = as_if_handed_back(ctx, change, |caller, call, copies| {
+    let found = as_if_handed_back(ctx, (change, &[]), |caller, call, copies| {
         let mut changed = rests::changed(caller.state(), call.branch, 0, 0);
         changed.retain(|it| copies.contains_key(&it.name));
         let own = back::work_left_behind(caller).map(|it| caller.element(it).id.clone());
@@ -464,7 +396,8 @@ fn approved_for_call(caller: &Ctx<'_>, call: &Activity, is_by_submit: bool) -> B
     if call.branch != Instance::ROOT_BRANCH && leads_to_payment(caller, call.element) {
         names.extend(approved_at(caller, None, is_by_submit, &is_beside));
     }
-    super::copies::add_sources(&mut names, caller, call.branch, call.element);
+    let wanted = &names | &super::rules::names_read(caller);
+    names.extend(super::copies::parted_sources(&wanted, caller, call.branch, call.element));
     super::copies::add_to(&mut names, caller.model, call.element);
     names
 }
@@ -483,7 +416,7 @@ pub(super) fn approved_outside(
     let is_outside = |node| ctx.model.around(node).all(|it| it != element);
     let mut names = approved_at(ctx, Some(branch), false, &is_outside);
     names.extend(guarded_by_callers(ctx, false));
-    super::copies::add_sources(&mut names, ctx, branch, element);
+    names.extend(super::copies::parted_sources(&names, ctx, branch, element));
     names
 }
 

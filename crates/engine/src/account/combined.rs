@@ -8,6 +8,7 @@ mod appeals;
 pub(crate) mod call_words;
 mod counts;
 mod grounds;
+mod hidden_words;
 pub(super) mod inputs;
 mod outcomes;
 mod said;
@@ -99,14 +100,19 @@ fn or_heavier<'s>(
 /// After how many visits of its branch the decision is read at a visit: by its lines, or by those of a caller if the
 /// instance ends there. None if nobody reads it.
 fn visits_read(ctx: &Ctx<'_>, spot: Spot) -> Option<usize> {
-    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let ends_call = state.parent().is_some()
-        && spot.branch == Instance::ROOT_BRANCH
-        && spot.index + 1 == state.branch(spot.branch).path.len()
-        && !state.is_alive(Instance::ROOT_REGION);
+    let visit = spot.visit(ctx.state());
     let has_lines =
         || visit.decision.is_some() && !ctx.model.readers_at(Point::Out(visit.element)).is_empty();
-    if ends_call { Some(spot.index + 1) } else { has_lines().then_some(spot.index) }
+    if ends_call(ctx, spot) { Some(spot.index + 1) } else { has_lines().then_some(spot.index) }
+}
+
+/// True for the last visit of a called instance.
+fn ends_call(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let state = ctx.state();
+    state.parent().is_some()
+        && spot.branch == Instance::ROOT_BRANCH
+        && spot.index + 1 == state.branch(spot.branch).path.len()
+        && !state.is_alive(Instance::ROOT_REGION)
 }
 
 /// The word that counts at a visit, and all that it was chosen from. None if there is no doubt.
@@ -191,6 +197,7 @@ fn other_lines(ctx: &Ctx<'_>, spot: Spot, inputs: &Variables) -> Retry {
 pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let all = [
         disputed,
+        hidden_words::overruled,
         outcomes::passed_over,
         outcomes::outlived,
         owed_by_lines,

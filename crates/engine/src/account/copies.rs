@@ -4,8 +4,9 @@
 use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind};
+use expr::Value;
 
-use super::{Entry, calls, derived, elsewhere, interrupted, locals, rests, waivers, way};
+use super::{Entry, calls, derived, elsewhere, interrupted, locals, rests, rules, waivers, way};
 use crate::back::Spot;
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
@@ -15,6 +16,9 @@ use crate::event::DebtKind;
 use crate::instance::{Change, Holder, Instance, Visit, kept};
 use crate::key::LocalId;
 use crate::model::{self, Model};
+
+/// A local variable: the [`levels`] from its sub-process outward, and its name.
+type Local<'a> = (&'a [(Spot, LocalId)], &'a str);
 
 /// What keeps the work of a branch from going out.
 pub(super) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<Entry> {
@@ -29,11 +33,18 @@ pub(super) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> 
 fn changed_around(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<Entry> {
     let (state, mut found) = (ctx.state(), Vec::new());
     let levels = levels(ctx, branch);
-    for (at, &(spot, inside)) in levels.iter().enumerate() {
+    let mut changed: Vec<Local<'_>> = Vec::new();
+    for (at, (spot, _)) in levels.iter().enumerate() {
+        let names = model::locals(ctx.element(spot.visit(state).element));
+        changed.extend(names.map(|it| (&levels[at..], it.as_str())));
+    }
+    changed.retain(|it| matches!(values(state, *it), [first, now] if first != now));
+    for (at, &(spot, _)) in levels.iter().enumerate() {
         let visit = spot.visit(state);
         let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
         let is_unapproved = |name: &&String| {
-            if state.changed_at(name) <= waived || !has_changed(state, spot, inside, name) {
+            let own = (&levels[at..], name.as_str());
+            if state.changed_at(name) <= waived || !changed.contains(&own) {
                 return false;
             }
             let sources = sources(ctx, &levels[at..], name);
@@ -42,9 +53,18 @@ fn changed_around(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<Ent
                 || ((is_by_person || calls::leads_to_payment(ctx, work))
                     && !is_computed_in(ctx, visit.element, name));
             let approved = calls::approved_outside(ctx, spot.branch, visit.element);
+            let (place, values) = ((spot.branch, visit.element), values(state, own));
+            let is_source = |name: &str| sources.iter().any(|it| it == name);
             counts
                 && (sources.iter().any(|it| approved.contains(it))
-                    || would_outdate(ctx, branch, &levels[at..], name))
+                    || rules::misses_change(
+                        ctx,
+                        place,
+                        is_source,
+                        values.each_ref().map(Option::as_ref),
+                    )
+                    || would_outdate(ctx, branch, own, &[])
+                    || (changed.len() > 1 && would_outdate(ctx, branch, own, &changed)))
         };
         let names = model::locals(ctx.element(visit.element)).filter(is_unapproved);
         let names: Vec<String> = names.cloned().collect();
@@ -55,11 +75,32 @@ fn changed_around(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<Ent
     found
 }
 
-/// True if something outside of these sub-processes would be outdated once the innermost had mapped a copy back.
-fn would_outdate(ctx: &Ctx<'_>, work: LocalId, levels: &[(Spot, LocalId)], name: &str) -> bool {
-    let (state, (own, inside)) = (ctx.state(), levels[0]);
-    let Some(value) = state.variable(inside, name) else { return false };
+/// True if something outside of these sub-processes would be outdated once the innermost had mapped a copy back,
+/// alone or after other copies.
+fn would_outdate(ctx: &Ctx<'_>, work: LocalId, own: Local<'_>, others: &[Local<'_>]) -> bool {
+    let (state, (levels, _)) = (ctx.state(), own);
     let mut then = Ctx::new(ctx.model, ctx.library, state, ctx.now, ctx.limits, &Command::Cancel);
+    for other in others.iter().rev() {
+        map_back(ctx, &mut then, *other);
+    }
+    let mut names = map_back(ctx, &mut then, own);
+    let results = calculate::changed_by(ctx.model, [state, then.state()], &names);
+    names.extend(results.keys().map(ToString::to_string));
+    let is_of_copy = |it: &String| names.contains(it);
+    let is_outside = |node| {
+        let holds = |it: &(Spot, LocalId)| it.0.visit(state).element == node;
+        let innermost = levels[0].0.visit(state).element;
+        !levels.iter().any(holds) && ctx.model.around(node).all(|it| it != innermost)
+    };
+    let outdated = rests::outdated(&then, Some(work));
+    outdated.iter().any(|it| is_outside(it.element) && it.names.iter().any(is_of_copy))
+        || calls::changed_against_callers(&then, Instance::ROOT_BRANCH).iter().any(is_of_copy)
+}
+
+/// Writes a copy to its sources in `then`, and returns all names that it has on the way.
+fn map_back(ctx: &Ctx<'_>, then: &mut Ctx<'_>, (levels, name): Local<'_>) -> Vec<String> {
+    let state = ctx.state();
+    let Some(value) = state.variable(levels[0].1, name) else { return Vec::new() };
     let mut names = vec![name.to_owned()];
     for (spot, _) in levels {
         let inputs = &ctx.element(spot.visit(state).element).extras().inputs;
@@ -72,15 +113,7 @@ fn would_outdate(ctx: &Ctx<'_>, work: LocalId, levels: &[(Spot, LocalId)], name:
         then.set_variables_around(spot.branch, &sources);
         names.extend(sources.keys().map(ToString::to_string));
     }
-    names.extend(calculate::changed(ctx.model, state, then.state()).map(|it| it.0.to_string()));
-    let is_of_copy = |it: &String| names.contains(it);
-    let is_outside = |node| {
-        let holds = |it: &(Spot, LocalId)| it.0.visit(state).element == node;
-        !levels.iter().any(holds) && ctx.model.around(node).all(|it| it != own.visit(state).element)
-    };
-    let outdated = rests::outdated(&then, Some(work));
-    outdated.iter().any(|it| is_outside(it.element) && it.names.iter().any(is_of_copy))
-        || calls::changed_against_callers(&then, Instance::ROOT_BRANCH).iter().any(is_of_copy)
+    names
 }
 
 /// The visits of the sub-processes with copies around a branch, from the inside out. Each has the branch that sees
@@ -96,13 +129,14 @@ fn levels(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Spot, LocalId)> {
     spots.map(|spot| (spot, std::mem::replace(&mut inside, spot.branch))).collect()
 }
 
-/// True if a branch inside a sub-process sees a copy with another value than it began with.
-fn has_changed(state: &Instance, spot: Spot, inside: LocalId, name: &str) -> bool {
+/// The value that a copy began with, and the one that a branch inside its sub-process sees.
+fn values(state: &Instance, (levels, name): Local<'_>) -> [Option<Value>; 2] {
+    let (spot, inside) = levels[0];
     let (own, value) = (Holder::Branch(spot.branch), |it| state.held_by(it)?.get(name).map(kept));
     let changes = state.account().changes_since(derived::entered_at(state, spot));
     let mut first = changes.filter(|it| it.holder == own).flat_map(|it| &it.before);
     let first = first.find_map(|it| it.1.clone().filter(|_| &*it.0 == name));
-    first.or_else(|| value(own)) != state.holder_around(inside, name).and_then(value)
+    [first.or_else(|| value(own)), state.holder_around(inside, name).and_then(value)]
 }
 
 /// The variables that a copy is made of, also through the copies of the sub-processes further out.
@@ -135,16 +169,16 @@ pub(super) fn builds_on(
             || is_computed_in(ctx, scope, local))
 }
 
-/// Adds the variables that approved ones are computed from, if an element or one around it works on a part of them,
-/// such as the items of a list whose sum is approved. Nobody can compute the result again for a changed part.
-pub(super) fn add_sources(
-    approved: &mut BTreeSet<String>,
+/// The variables that wanted ones are computed from, if an element or one around it works on a part of them, such as
+/// the items of a list whose sum is approved. Nobody can compute the result again for a changed part.
+pub(super) fn parted_sources(
+    wanted: &BTreeSet<String>,
     ctx: &Ctx<'_>,
     branch: LocalId,
     element: ElementIndex,
-) {
-    if approved.is_empty() {
-        return;
+) -> Vec<String> {
+    if wanted.is_empty() {
+        return Vec::new();
     }
     let is_parted = |name: &str, at: ElementIndex| {
         let mut inputs = calls::inputs(ctx, at);
@@ -158,9 +192,9 @@ pub(super) fn add_sources(
     let locals = Vec::from_iter(locals);
     let seen = ctx.state().variables_seen(branch).into_keys().filter(|name| {
         ctx.model.around(element).any(|at| is_parted(name, at))
-            && ctx.model.made_of(name).intersection(approved).any(|it| !locals.contains(&it))
+            && ctx.model.made_of(name).intersection(wanted).any(|it| !locals.contains(&it))
     });
-    approved.extend(Vec::from_iter(seen.map(|it| it.to_string())));
+    seen.map(|it| it.to_string()).collect()
 }
 
 /// True if a script or a table in a sub-process sets a variable.

@@ -123,7 +123,7 @@ fn is_written_back(ctx: &Ctx<'_>, step: Step<'_>, name: &str, cause: &Stale) -> 
 
 /// True for a variable whose first value is a change too: the process awaits it, or the start has left its field empty.
 pub(super) fn is_expected(ctx: &Ctx<'_>, name: &str) -> bool {
-    ctx.model.awaits(name) || ctx.model.field(name).is_some_and(|it| !it.later)
+    ctx.model.heeds_first_value(name) || ctx.model.field(name).is_some_and(|it| !it.later)
 }
 
 struct Walk<'w, 'a> {

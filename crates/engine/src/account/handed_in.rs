@@ -18,7 +18,7 @@ use crate::instance::{Activity, Instance, Visit};
 use crate::key::LocalId;
 
 /// True if the call would have been another for the new value, in a way that a guard depends on.
-pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
+pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed, all: &[&Changed]) -> bool {
     let parent = ctx.state().parent().and_then(|it| ctx.library.instance(it.instance));
     let Some(parent) = parent else { return false };
     let is_stale = |caller: &Ctx<'_>, open: &Activity, copies: &Variables| {
@@ -48,11 +48,20 @@ pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
         // A result that can't be computed for the new value counts as different.
         let has_old_result = then.iter().any(|(name, old)| {
             let own = ctx.state().variable(Instance::ROOT_BRANCH, name);
-            own == Some(old) && own != now.get(name) && counts(name)
+            // What this instance has made of it before the change is just as old.
+            let is_older = || {
+                now.get(name) != Some(old)
+                    && ctx.state().changed_at(name) < ctx.state().changed_at(&change.name)
+                    && !ctx.model.made_of(&change.name).contains(&**name)
+            };
+            (own == Some(old) || own.is_some() && is_older())
+                && own != now.get(name)
+                && counts(name)
         });
         calls_other_guards || has_other_runs || has_old_result
     };
-    calls::as_if_handed_back(ctx, change, is_stale) == Some(true)
+    let guarded = all.iter().copied().filter(|it| calls::is_guarded_or_ruled(ctx, &it.name));
+    calls::holds_once_handed_back(ctx, (change, &Vec::from_iter(guarded)), is_stale)
 }
 
 /// The same once the call has ended: the variables that it has handed back with values for which it would have been

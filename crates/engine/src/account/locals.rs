@@ -7,7 +7,9 @@ use bpmn::{Element, ElementIndex, ElementKind, Expression, Mapping, Repeat, Text
 use expr::Value;
 
 use super::words::is_approval;
-use super::{Entry, Point, calls, can_reach, choices, derived, elsewhere, rests, waivers, way};
+use super::{
+    Entry, Point, calls, can_reach, choices, derived, elsewhere, rests, rules, waivers, way,
+};
 use crate::approval::verdict;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -265,7 +267,12 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
         let is_task = matches!(source.kind, ElementKind::UserTask(_));
         let goes_out = if is_task { way::pays(source) } else { elsewhere::may_wait(ctx, element) };
         let why = |name: &str, new: &Value| {
-            if goes_out && is_guarded_outside(ctx, branch, element, name) {
+            let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| it == name);
+            let values = [old.locals.get(name), Some(new)];
+            if goes_out
+                && (is_guarded_outside(ctx, branch, element, name)
+                    || rules::misses_change(ctx, (branch, element), is_source, values))
+            {
                 Some(GOES_OUT)
             } else if is_task {
                 let stays = rests::guards(ctx, element, name) && !comes_back(ctx, element, name);

@@ -5,7 +5,8 @@
 //! keeps what each variable would be without them ([`steps`]), and makes each choice again ([`judge`]). Only a choice
 //! that has got the request past a guard or a refusal is a debt.
 
-mod history;
+pub(super) mod history;
+mod answers;
 mod steps;
 mod judge;
 mod first_round;
@@ -133,6 +134,8 @@ enum Moment<'a> {
     Computes(Spot),
     Chooses(Spot),
     Writes(&'a Change),
+    /// The answer of a job that is undone.
+    IsLeft(&'a Arc<str>),
     Forgets,
 }
 
@@ -169,10 +172,15 @@ pub(super) fn unearned(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
 fn may_differ(ctx: &Ctx<'_>) -> bool {
     let (account, elements) = (ctx.state().account(), &ctx.model.definition().elements);
     let is_result = |name: &str| elements.iter().flat_map(model::results).any(|it| it == name);
+    let answered = || answers::all(ctx.state());
+    let is_answer =
+        |name: &str| answered().any(|it| **it == *name) && answers::is_only_for_workers(ctx, name);
     account.changes_since(0).any(|change| {
+        let mut names = change.before.iter().map(|it| &*it.0);
         ctx.model.has_calls()
-            || ((account.cut_at() > 0 || change.is_by_person())
-                && change.before.iter().any(|it| is_result(&it.0)))
+            || (account.cut_at() > 0 && (answered().next().is_some() || names.any(is_result)))
+            || (change.is_by_person()
+                && change.before.iter().any(|it| is_result(&it.0) || is_answer(&it.0)))
     })
 }
 
@@ -219,6 +227,8 @@ impl<'c, 'a> Recount<'c, 'a> {
             moments.push((visit.gave.max(visit.left), 2, Moment::Chooses(spot)));
         }
         moments.extend(writes.map(|(at, it)| (at, 3, Moment::Writes(it))));
+        let left = self.left_by_undone_jobs().into_iter();
+        moments.extend(left.map(|it| (state.changed_at(it), 4, Moment::IsLeft(it))));
         moments.extend(self.forgotten.as_ref().map(|it| (it.at, 4, Moment::Forgets)));
         moments.sort_by_key(|it| (it.0, it.1));
         let (undone, mut last) = (self.undone_makers(), None);
@@ -226,6 +236,7 @@ impl<'c, 'a> Recount<'c, 'a> {
             match moment {
                 Moment::Enters(spot) if Some(spot) == until => return self.forget(),
                 Moment::Forgets => self.forget(),
+                Moment::IsLeft(name) => self.take_back_answer(name, at),
                 Moment::Enters(spot) => {
                     self.count.map_inputs(self.ctx, spot.visit(state).element);
                     self.enter(spot);
@@ -320,7 +331,11 @@ impl<'c, 'a> Recount<'c, 'a> {
         } else if write.change.is_by_person() && !is_offered(ctx, name) {
             self.overwritten(write, known)
         } else {
-            self.count.results.remove(name);
+            let by = write.by.map(|it| it.visit(ctx.state()));
+            let is_answer = by.is_some_and(|it| answers::of(ctx.state(), it).any(|it| it == name));
+            if !is_answer || !answers::is_only_for_workers(ctx, name) {
+                self.count.results.remove(name);
+            }
             None
         };
         if let Some((value, cause)) = other.filter(|it| it.0 != now && !is_digest(&it.0)) {

@@ -3,7 +3,10 @@
 use bpmn::{Element, ElementKind, ServiceTask, Throw};
 
 use super::target::Spot;
-use super::{event_branches, leave, moved, passed_joins, reopen_around, set_aside, straight_back};
+use super::{
+    event_branches, later_rounds, leave, moved, passed_joins, reopen_around, set_aside,
+    straight_back,
+};
 use crate::NodeSide;
 use crate::account::{called, has_effect};
 use crate::approval::is_approval;
@@ -25,7 +28,10 @@ pub(super) fn why_not(ctx: &Ctx<'_>, spot: Spot, reading_counts: bool) -> Option
         worked.or_else(|| since(ctx, it.at, reading_counts))
     });
     let followed = followed.or_else(|| since(ctx, spot, reading_counts));
-    followed.or_else(|| reopen_around::why_not(ctx, &around, spot))
+    followed.or_else(|| reopen_around::why_not(ctx, &around, spot)).or_else(|| {
+        let node = later_rounds::objector(ctx.library, ctx.model, ctx.state(), spot)?;
+        Some(format!("{} has objected in a later round", ctx.element(node).id))
+    })
 }
 
 /// A reason among the later visits of the same branch.

@@ -5,6 +5,7 @@
 
 mod ask_again;
 mod tied_branches;
+mod later_rounds;
 mod take_back_results;
 mod reopen_around;
 mod ended_sub_process;

@@ -25,6 +25,8 @@ pub(crate) enum Refusal {
     },
     /// An administrator has moved the flow to this node since, and the way from there does not lead to it.
     LeadsPast(ElementIndex),
+    /// It belongs to an earlier round, and the way from there does not lead to this node, which has objected since.
+    EarlierRound(ElementIndex),
     /// It is outside of a compensation handler.
     OutsideHandler,
     /// The node's own list of targets does not have it.
@@ -55,6 +57,7 @@ impl Refusal {
             Self::Repeated { .. } => "loop",
             Self::Here
             | Self::LeadsPast(_)
+            | Self::EarlierRound(_)
             | Self::OutsideHandler
             | Self::Automatic
             | Self::NotManual
@@ -84,6 +87,10 @@ impl Refusal {
             Self::LeadsPast(node) => {
                 let id = &model.definition().element(*node).id;
                 format!("the flow was moved to {id} since, and would not come there again")
+            }
+            Self::EarlierRound(node) => {
+                let id = &model.definition().element(*node).id;
+                format!("it belongs to an earlier round, and {id} has objected since")
             }
             Self::OutsideHandler => "it lies outside of a compensation handler".to_owned(),
             Self::NotListed => "the returnable list of the node does not name it".to_owned(),

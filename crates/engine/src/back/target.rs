@@ -18,7 +18,7 @@ use crate::rejection::Rejection;
 
 use super::ended_call::{self, Inside};
 use super::refusal::Refusal;
-use super::{ended_sub_process, leave, moved, passed_joins};
+use super::{ended_sub_process, later_rounds, leave, moved, passed_joins};
 
 /// A visit on the path of a branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -313,7 +313,9 @@ impl<'a> Walk<'a> {
             return;
         };
         let element = candidate.element;
+        let objector = || later_rounds::objector(self.library, model, state, spot);
         let why = why.or_else(|| own_refusal(model, state, &candidate));
+        let why = why.or_else(|| objector().map(Refusal::EarlierRound));
         if let Some(offered) = ended_call::offered(self.library, model, state, spot) {
             candidate.by_person = offered.has_decision || offered.previous.is_some();
             if why.is_none() {
@@ -325,7 +327,7 @@ impl<'a> Walk<'a> {
         }
         // What an ended sub-process does not offer hides nothing that comes before it.
         let counts = match &why {
-            Some(Refusal::Here | Refusal::LeadsPast(_)) => false,
+            Some(Refusal::Here | Refusal::LeadsPast(_) | Refusal::EarlierRound(_)) => false,
             Some(_) => state.region(state.scope_of(spot.branch)).open,
             None => true,
         };

@@ -33,7 +33,7 @@ impl Model {
 
     /// True for a variable that a guard names, and for one from outside of which the file makes what a guard or a
     /// rule names.
-    pub(crate) fn awaits(&self, name: &str) -> bool {
+    pub(crate) fn heeds_first_value(&self, name: &str) -> bool {
         let is_named = |made: &String| {
             let mut ruled = self.rule_conditions.values().flat_map(|it| it.names());
             self.guarded.contains(made) || (made != name && ruled.any(|it| **it == **made))
@@ -131,6 +131,11 @@ impl Model {
                 && self.read_by(it.expression).any(|it| made.contains(&**it))
                 && gives(it.expression).as_ref() != Some(&marked)
         })
+    }
+
+    /// True for a task at which people approve by rules.
+    pub(crate) fn has_approval_rules(&self, node: ElementIndex) -> bool {
+        matches!(&self.definition.element(node).kind, ElementKind::UserTask(it) if it.approval.is_some())
     }
 
     /// True for a mapping that only hands a variable on.

@@ -43,6 +43,11 @@ impl Reader {
         (is_last && self.reads_last) || self.nodes.as_ref().is_none_or(|it| it.contains(&node.id))
     }
 
+    /// True if it reads `decision`, and has this word among its texts if there is one.
+    pub(crate) fn reads_word(&self, word: Option<&str>) -> bool {
+        self.reads_last && word.is_none_or(|word| self.texts.iter().any(|it| it == word))
+    }
+
     /// True if it reads no entry of `decisions` but that of this node.
     pub(crate) fn names_only(&self, node: &Element) -> bool {
         self.nodes.as_ref().is_some_and(|it| it.iter().all(|id| *id == node.id))

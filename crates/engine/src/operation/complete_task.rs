@@ -131,7 +131,7 @@ fn word_of(
     decision: Option<&str>,
     variables: &Variables,
 ) -> (Option<String>, Variables) {
-    let has_rules = matches!(&ctx.element(element).kind, ElementKind::UserTask(task) if task.approval.is_some());
+    let has_rules = ctx.model.has_approval_rules(element);
     let in_variables = || match variables.get(DECISION) {
         Some(Value::String(word))
             if has_rules || (crate::is_refusal(word) && !ctx.model.reads_decision()) =>

@@ -113,7 +113,7 @@ pub(super) fn is_of_node(model: &Model, name: &str) -> bool {
 }
 
 /// True if a node names a right to write this variable or column.
-pub(super) fn is_named_at(model: &Model, element: ElementIndex, name: &str) -> bool {
+pub(crate) fn is_named_at(model: &Model, element: ElementIndex, name: &str) -> bool {
     crate::fields_of(model, element).named.get(name).is_some_and(|it| it.may_write())
 }
 

@@ -1,16 +1,14 @@
 //! A guard on a computed result holds for its sources, unless the result is known to stay the same.
 
-use engine::IncidentCode;
-
 use crate::computed_values::computes;
 use crate::derived_values::{IDLE, mapping};
 use crate::one_account::Family;
 use crate::owed_people::says;
 
-const CFO: &str = "user g who=cfo +guarded=total";
+pub(crate) const CFO: &str = "user g who=cfo +guarded=total";
 const BUY: &str = "user b who=bob -> c\nuser c who=cy -> pay\njob pay pays=true -> e\nend e";
 
-fn script(id: &str, name: &str, expression: &str, next: &str) -> String {
+pub(crate) fn script(id: &str, name: &str, expression: &str, next: &str) -> String {
     format!("{}\nflow {id} -> {next}", computes(id, name, expression))
 }
 
@@ -21,7 +19,7 @@ fn approved(before: &str, commands: &str) -> Family {
     family
 }
 
-fn value(family: &Family, name: &str) -> String {
+pub(crate) fn value(family: &Family, name: &str) -> String {
     family.members[0].instance.variables()[name].to_json().to_string()
 }
 
@@ -451,84 +449,4 @@ fn the_first_value_of_a_source_is_a_change() {
     }
 }
 
-const SUM: &str = "amount + (if fee = null then 0 else fee)";
-const RULE: &str = "<quorate:rule id=\"r\" kind=\"approval_before_payment\" people=\"cfo\" when=\"= total > 1000\"/>";
-const PAYS: &str = "start s -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e";
-
-/// The settings of a process whose form calculates `total`.
-fn form(rule: &str) -> String {
-    format!(
-        "<extensionElements><form:fields xmlns:form=\"https://quorate.dev/form\">\
-        <form:field name=\"amount\" type=\"number\"/><form:field name=\"fee\" type=\"number\" later=\"true\"/>\
-        <form:field name=\"total\" type=\"number\" calculate=\"= {SUM}\"/></form:fields>{rule}</extensionElements>"
-    )
-}
-
-#[test]
-fn a_call_pays_no_new_source_of_a_result_that_its_caller_guards() {
-    let by_form = format!("{}\nstart s -> g", form(""));
-    for head in [by_form, format!("start s -> k\n{}", script("k", "total", SUM, "g"))] {
-        for (sent, is_paid) in [("$amount=9000", false), ("$fee=9000", false), ("$fee=0", true)] {
-            let mut family =
-                Family::start(&format!("{head}\n{CFO} -> c\nCALL\nflow c -> e\nend e"), PAYS);
-            family.caller("complete g user=cfo");
-            let told = family.child(&format!("complete b user=bob {sent}"));
-            assert_eq!(told.contains("FIELD_NOT_ALLOWED"), !is_paid, "{sent}: {told}");
-            assert_eq!(family.members[1].nodes(), [if is_paid { "pay" } else { "b" }]);
-        }
-    }
-}
-
-#[test]
-fn a_rule_reads_a_calculated_field_with_the_sources_that_a_call_has() {
-    for (sent, is_stopped) in [("$amount=9000", true), ("$fee=9000", true), ("$amount=90", false)] {
-        let mut family =
-            Family::start(&format!("{}\nstart s -> c\nCALL\nflow c -> e\nend e", form(RULE)), PAYS);
-        family.child(&format!("complete b user=bob {sent}"));
-        let mut incidents = family.members[1].instance.incidents().values();
-        assert_eq!(incidents.any(|it| it.code == IncidentCode::RuleBroken), is_stopped, "{sent}");
-    }
-}
-
-#[test]
-fn the_first_value_of_a_source_makes_a_call_again() {
-    let by_script = format!("start s -> k\n{}\n{CFO} -> e\nend e", script("k", "total", SUM, "g"));
-    let by_form = format!("{}\nstart s -> g\n{CFO} -> e\nend e", form(""));
-    let by_rule = format!("{}\nstart s -> g\nuser g who=max -> e\nend e", form(RULE));
-    for (called, user) in [(by_script, "cfo"), (by_form, "cfo"), (by_rule, "max")] {
-        for (sent, is_paid) in [("$fee=9000", false), ("$note=1", true)] {
-            let caller = "start s -> c\nCALL\nflow c -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e";
-            let mut family = Family::start(caller, &called);
-            family.child(&format!("complete g user={user}"));
-            family.caller(&format!("complete b user=bob {sent}"));
-            assert_eq!(family.state(), if is_paid { "pay" } else { "c" }, "{called} {sent}");
-        }
-    }
-}
-
-#[test]
-fn a_local_copy_of_a_source_is_not_paid_past_a_guard_or_a_rule() {
-    let inside = "<subProcess id=\"p\"><extensionElements><zeebe:ioMapping>\
-        <zeebe:input source=\"= amount\" target=\"amount\"/></zeebe:ioMapping></extensionElements>
-        start ps -> b\nuser b who=bob -> pay\njob pay pays=true -> pe\nend pe\n</subProcess>\nflow p -> e\nend e";
-    for (rule, task) in [("", CFO), (RULE, "user g who=max")] {
-        for (sent, is_paid) in [("$amount=9000", false), ("$amount=100", true)] {
-            let mut family = Family::start(
-                &format!("{}\nstart s -> g\n{task} -> p\n{inside}", form(rule)),
-                IDLE,
-            );
-            family.members[0].may_stop = true;
-            family.caller(&format!(
-                "complete g user={}",
-                if rule.is_empty() { "cfo" } else { "max" }
-            ));
-            let told = family.caller(&format!("complete b user=bob {sent}"));
-            let has_incident = family.members[0].instance.incidents().values().next().is_some();
-            assert_eq!(
-                told.contains("FIELD_NOT_ALLOWED") || has_incident,
-                !is_paid,
-                "{rule} {sent}: {told}"
-            );
-        }
-    }
-}
+pub(crate) const SUM: &str = "amount + (if fee = null then 0 else fee)";

@@ -96,13 +96,18 @@ fn a_field_that_was_empty_is_guarded_across_a_call() {
 fn a_called_process_does_not_pay_with_what_its_caller_made_of_the_old_value() {
     let called = "start s -> b\nuser b assignee=bob -> x\nxor x -> a [= big], pay default
         user a who=cfo +guarded=amount -> pay\njob pay -> e\nend e";
-    let calculated =
-        form("<field name='big' type='yesno' calculate='= amount > 1000'/>") + "\nCALL";
-    let mapped = mapping("input", "amount > 1000", "big")
-        .replace("<zeebe:ioMapping>", "<zeebe:calledElement processId='child'/><zeebe:ioMapping>");
-    for call in [calculated, format!("<callActivity id='c'>{mapped}</callActivity>")] {
-        let mut family =
-            Family::start(&format!("start s -> c\n{call}\nflow c -> e\nend e outcome=e"), called);
+    let calculated = form("<field name='big' type='yesno' calculate='= amount > 1000'/>");
+    let with_input = |source, target| {
+        let called = "<zeebe:calledElement processId='child'/><zeebe:ioMapping>";
+        let mapped = mapping("input", source, target).replace("<zeebe:ioMapping>", called);
+        format!("<callActivity id='c'>{mapped}</callActivity>")
+    };
+    let start = |call: &str| {
+        Family::start(&format!("start s -> c\n{call}\nflow c -> e\nend e outcome=e"), called)
+    };
+    says(&start(&format!("{calculated}\nCALL")).child("complete b user=bob $amount=90000"), "= a");
+    for call in [calculated + &with_input("amount", "copy"), with_input("amount > 1000", "big")] {
+        let mut family = start(&call);
         says(&family.child("complete b user=bob $amount=90000"), "! FIELD_NOT_ALLOWED");
         family.child("complete b user=bob $amount=90; complete-job pay");
         assert_eq!(family.state(), "completed e");

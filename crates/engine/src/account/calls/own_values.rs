@@ -70,7 +70,11 @@ pub(super) fn agrees(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
     in_caller(ctx, agrees) == Some(true)
 }
 
-fn in_caller<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>, &Activity) -> T) -> Option<T> {
+/// Reads the caller of an instance, with its open call.
+pub(crate) fn in_caller<T>(
+    ctx: &Ctx<'_>,
+    read: impl FnOnce(&Ctx<'_>, &Activity) -> T,
+) -> Option<T> {
     let parent = ctx.state().parent()?;
     let read = |caller: &Ctx<'_>| Some(read(caller, caller.state().activity(parent.call)?));
     called::inside(ctx, parent.instance, read).flatten()
@@ -123,7 +127,10 @@ pub(crate) fn outputs<'a>(
     ctx: &Ctx<'a>,
     element: ElementIndex,
 ) -> impl Iterator<Item = &'a Mapping> {
-    let source = ctx.element(element);
+    outputs_of(ctx.element(element))
+}
+
+pub(super) fn outputs_of(source: &Element) -> impl Iterator<Item = &Mapping> {
     let of_call = match &source.kind {
         ElementKind::CallActivity(call) => Some(call.outputs.iter().chain(&call.own.outputs)),
         _ => None,

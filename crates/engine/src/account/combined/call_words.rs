@@ -90,7 +90,7 @@ fn last_within(ctx: &Ctx<'_>, path: &[Visit], depth: usize) -> Vec<Said> {
             return inside;
         }
         // Without rules and a word, a task leaves the variable as it is.
-        let has_rules = matches!(&ctx.element(visit.element).kind, ElementKind::UserTask(it) if it.approval.is_some());
+        let has_rules = ctx.model.has_approval_rules(visit.element);
         let own = visit.done.as_ref().filter(|it| has_rules || it.decision.is_some());
         let own = own.map(|_| word_at(visit).to_owned());
         Vec::from_iter(own.or_else(|| word_of_call(ctx, visit)).map(|it| (visit.element, it)))

@@ -10,14 +10,14 @@ use crate::instance::{Holder, Instance};
 
 pub(super) const PROCESS: Holder = Holder::Region(Instance::ROOT_REGION);
 
-pub(super) struct History<'s> {
+pub(in crate::account) struct History<'s> {
     state: &'s Instance,
     /// The changes of each variable, oldest first, with the value before.
     changes: BTreeMap<&'s Arc<str>, Vec<(u64, Option<&'s Value>)>>,
 }
 
 impl<'s> History<'s> {
-    pub(super) fn of(state: &'s Instance) -> Self {
+    pub(in crate::account) fn of(state: &'s Instance) -> Self {
         let mut changes: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (at, change) in state.account().changes_at(0).filter(|it| it.1.holder == PROCESS) {
             for (name, before) in &change.before {
@@ -28,7 +28,7 @@ impl<'s> History<'s> {
     }
 
     /// The value of a variable before the change at a revision. Null if it had none.
-    pub(super) fn value_at(&self, name: &Arc<str>, revision: u64) -> Value {
+    pub(in crate::account) fn value_at(&self, name: &Arc<str>, revision: u64) -> Value {
         let changes = self.changes.get(name).map_or(&[][..], Vec::as_slice);
         let next = changes.get(changes.partition_point(|it| it.0 < revision));
         let value =

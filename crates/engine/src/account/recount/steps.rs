@@ -26,6 +26,7 @@ impl Recount<'_, '_> {
         let (ctx, visit) = (self.ctx, spot.visit(self.ctx.state()));
         let source = ctx.element(visit.element);
         self.drop_answered(visit);
+        self.note_answers(visit);
         if let ElementKind::CallActivity(call) = &source.kind {
             return self.compute_call(spot, call);
         }

@@ -222,19 +222,19 @@ impl Force {
     }
 
     /// The value that a calculated field would have with the copies of its sources that a branch sees. None if
-    /// that is its present value, or if the branch sees a changed copy of the field itself.
+    /// that is its present value.
     fn calculated_anew(&self, ctx: &Ctx<'_>, branch: Option<LocalId>, name: &str) -> Option<Value> {
         let callers = self.callers.iter().map(|(model, state)| (model.as_ref(), state));
         let mut line = [(ctx.model, ctx.state())].into_iter().chain(callers);
         let (model, state) =
             line.find(|it| it.0.field(name).is_some_and(|it| it.calculate.is_some()))?;
         let stored = |name: &str| self.stored_value(ctx, branch, name);
-        let present = of_process(state, name).filter(|it| **it == stored(name))?;
-        calculate::result_for(model, ctx.limits, name, stored).filter(|it| it != present)
+        calculate::result_for(model, ctx.limits, name, stored)
+            .filter(|it| of_process(state, name).is_some_and(|present| it != present))
     }
 
     /// The values of a rule's request. If a branch sees other ones, as its own variables or in a called instance,
-    /// these follow. The rule has to hold for both.
+    /// these follow. The rule has to hold for all.
     pub(super) fn views(
         &self,
         ctx: &Ctx<'_>,
@@ -251,7 +251,17 @@ impl Force {
         for (name, value) in &mut whole {
             of_process(request, name).into_iter().for_each(|it| value.clone_from(it));
         }
-        if whole == seen { vec![whole] } else { vec![whole, seen] }
+        // A changed copy of a calculated field may differ from what the copies of its sources give.
+        let mut written = seen.clone();
+        for (name, value) in &mut written {
+            let stored = self.stored_value(ctx, branch, name);
+            if stored != whole[name] {
+                *value = stored;
+            }
+        }
+        let mut views = vec![whole, written, seen];
+        views.dedup();
+        views
     }
 
     /// True if the instance or a caller has a variable, or its file names it.

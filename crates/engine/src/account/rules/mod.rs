@@ -15,6 +15,7 @@ mod votes;
 mod refusal_path;
 mod judge;
 mod gate;
+mod parts;
 mod ways_on;
 pub(crate) mod migration;
 
@@ -26,6 +27,7 @@ pub(crate) use gate::{
     check_payer, decided, go_on, objection_to_call, objection_to_pass, stops_end, stops_lease,
     stops_listener, stops_work, watch,
 };
+pub(super) use parts::misses_change;
 pub use reach::{RuleReach, rule_reach, rules_for};
 pub(crate) use votes::{Voter, is_request};
 pub(crate) use ways_on::{ask, stop_at, waive};

@@ -362,7 +362,10 @@ impl<'o> Voter<'o> {
         let stands_in = |absent: &str, since: Millis| {
             [since, ctx.now].into_iter().any(|at| stands_in(ctx, directory, (user, absent), at))
         };
-        let absent = self.meant_for.as_deref().filter(|it| stands_in(it, self.opened_at));
+        // A no counts for the absent person even if they are back, a yes only while they are away.
+        let word = state.decisions().back().and_then(|it| it.decision.as_deref());
+        let since = if words::is_approval(word) { ctx.now } else { self.opened_at };
+        let absent = self.meant_for.as_deref().filter(|it| stands_in(it, since));
         let handed = state.account().rules().and_then(|it| it.handed.get(&self.item)).copied();
         let for_initiator = force.initiator(ctx).is_some_and(|initiator| {
             let meant_for = self.meant_for.as_deref();

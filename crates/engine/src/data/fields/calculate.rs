@@ -12,6 +12,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, FormField};
 use expr::{Fuel, Value};
 
+use super::borrowed;
 use super::range::{self, measure};
 use super::types::{self, ROWS_MAX};
 use crate::command::Variables;
@@ -156,18 +157,20 @@ pub(crate) fn result_for(
     values.remove(name)
 }
 
-/// The calculated fields that have other values in a later state, with those.
-pub(crate) fn changed(
+/// The calculated fields that some variables go into, and that have other values in the second state, with those.
+pub(crate) fn changed_by(
     model: &Model,
-    before: &Instance,
-    after: &Instance,
-) -> impl Iterator<Item = (Arc<str>, Value)> {
-    let calculated = model.definition().form.iter().filter(|it| it.calculate.is_some());
-    calculated.filter_map(move |field| {
-        let [old, new] =
-            [before, after].map(|it| it.variable_in(Instance::ROOT_REGION, &field.name));
+    states: [&Instance; 2],
+    sources: impl IntoIterator<Item: AsRef<str>>,
+) -> Variables {
+    let made = BTreeSet::from_iter(sources.into_iter().flat_map(|it| model.made_of(it.as_ref())));
+    let fields = model.definition().form.iter();
+    let changed = fields.filter(|it| it.calculate.is_some() && made.contains(&it.name));
+    let changed = changed.filter_map(|field| {
+        let [old, new] = states.map(|it| it.variable_in(Instance::ROOT_REGION, &field.name));
         new.filter(|_| old != new).map(|it| (field.name.as_str().into(), it.clone()))
-    })
+    });
+    changed.collect()
 }
 
 /// A row with another value in one cell.
@@ -200,9 +203,16 @@ pub fn add_calculated(model: &Model, limits: &Limits, held: &Variables, set: &mu
 
 /// Does the same for variables that are about to be written into the process.
 pub(crate) fn follow(ctx: &Ctx<'_>, set: &mut Variables) {
-    let model = ctx.model;
-    if has_results(model) && set.keys().any(|name| model.field(name).is_some()) {
-        add_results(ctx, &ctx.state().region(Instance::ROOT_REGION).variables, set);
+    let (model, held) = (ctx.model, &ctx.state().region(Instance::ROOT_REGION).variables);
+    let add_own = |set: &mut Variables| {
+        if has_results(model) && set.keys().any(|name| model.field(name).is_some()) {
+            add_results(ctx, held, set);
+        }
+    };
+    add_own(set);
+    // The first variables of a called instance are what its call has given.
+    if !held.is_empty() && borrowed::follow(ctx, held, set) {
+        add_own(set);
     }
 }
 

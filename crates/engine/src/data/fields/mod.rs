@@ -7,6 +7,7 @@ pub(crate) mod types;
 pub(crate) mod range;
 pub(crate) mod claims;
 pub(crate) mod calculate;
+mod borrowed;
 pub(crate) mod examine;
 pub(crate) mod columns;
 pub(crate) mod members;
@@ -64,6 +65,9 @@ pub(crate) fn check_work(
     }
     check_writes(ctx, task, variables)?;
     let activity = ctx.state().activity(task).ok_or(Rejection::TaskNotOpen(task))?;
+    if occasion != Occasion::Types {
+        borrowed::check_sent(ctx, (activity.branch, activity.element), variables)?;
+    }
     let demand = if occasion == Occasion::Types { Demand::Types } else { Demand::Changes };
     let sheet = Sheet::at(ctx, activity.branch, activity.element);
     node_form::check(ctx, sheet.as_ref(), variables, demand)?;

@@ -90,7 +90,7 @@ pub(crate) fn length(field: &FormField, calendar: &Calendar, value: &Value) -> O
     duration(&field.counting, calendar, bounds(field, value)?)
 }
 
-fn is_range(field: &FormField) -> bool {
+pub(super) fn is_range(field: &FormField) -> bool {
     field.kind == FieldType::Range
 }
 

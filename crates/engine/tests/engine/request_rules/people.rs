@@ -81,6 +81,8 @@ fn a_stand_in_counts_only_if_the_rule_says_so() {
         let commands =
             format!("{away}; transfer a user=bob to=ann; complete a user=ann; complete z user=zed");
         assert_eq!(run(&mut before_start(&file), &commands), STOPPED);
+        let commands = format!("{away}; wait 60001; complete a user=bob; complete z user=zed");
+        assert_eq!(run(&mut before_start(&file), &commands), STOPPED);
     }
 }
 

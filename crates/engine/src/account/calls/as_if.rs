@@ -1,0 +1,71 @@
+//! Reads a caller as if the called instance had handed its changes back already.
+
+use expr::Value;
+
+use super::names::{handed, outer_name};
+use super::{in_caller, own_values};
+use crate::account::derived;
+use crate::account::rests::Changed;
+use crate::command::{Command, Variables};
+use crate::ctx::Ctx;
+use crate::data::fields::calculate;
+use crate::instance::{Activity, Instance};
+
+/// True if something holds in the caller after a change alone, or after it and the others. Two changes may pass a
+/// threshold that neither does.
+pub(in crate::account) fn holds_once_handed_back(
+    ctx: &Ctx<'_>,
+    (change, all): (&Changed, &[&Changed]),
+    holds: impl Fn(&Ctx<'_>, &Activity, &Variables) -> bool,
+) -> bool {
+    let with = |others| as_if_handed_back(ctx, (change, others), &holds) == Some(true);
+    with(&[]) || (all.iter().any(|it| it.name != change.name) && with(all))
+}
+
+/// `read` gets the caller after all these changes, its call, and the variables that the first has changed there.
+pub(super) fn as_if_handed_back<T>(
+    ctx: &Ctx<'_>,
+    (change, others): (&Changed, &[&Changed]),
+    read: impl FnOnce(&Ctx<'_>, &Activity, &Variables) -> T,
+) -> Option<T> {
+    ctx.state().variable(Instance::ROOT_BRANCH, &change.name)?;
+    in_caller(ctx, |caller, call| {
+        let (model, state) = (caller.model, caller.state());
+        let mut then = Ctx::new(model, ctx.library, state, ctx.now, ctx.limits, &Command::Cancel);
+        let mut write = |change: &Changed| {
+            let copies = sources(ctx, caller, call, change);
+            let mut around = copies.clone();
+            around.retain(|name, _| {
+                own_values::value_around(state, call.branch, name).is_some_and(|it| change.was(it))
+            });
+            then.set_variables(call.branch, &copies);
+            then.set_variables_around(call.branch, &around);
+            copies
+        };
+        for other in others.iter().filter(|it| it.name != change.name) {
+            write(other);
+        }
+        let mut copies = write(change);
+        let results = calculate::changed_by(model, [state, then.state()], copies.keys());
+        copies.extend(results);
+        read(&then, call, &copies)
+    })
+}
+
+/// The variables of a caller that a changed one is a copy of, with its new value.
+fn sources(ctx: &Ctx<'_>, caller: &Ctx<'_>, call: &Activity, change: &Changed) -> Variables {
+    let (model, state) = (caller.model, caller.state());
+    let Some(now) = ctx.state().variable(Instance::ROOT_BRANCH, &change.name) else {
+        return Variables::new();
+    };
+    let seen = state.variables_seen(call.branch).into_iter().filter(|(name, value)| {
+        change.was(value) && handed(model, call.element, name).iter().any(|it| **it == *change.name)
+    });
+    let is_empty = |it: Option<&Value>| it.is_none_or(|it| *it == Value::Null);
+    let first = outer_name(model, call.element, &change.name).filter(|name| {
+        is_empty(change.old())
+            && is_empty(state.variable(call.branch, name))
+            && (model.field(name).is_some() || derived::is_expected(caller, name))
+    });
+    seen.map(|it| it.0).chain(first.map(Into::into)).map(|it| (it, now.clone())).collect()
+}
