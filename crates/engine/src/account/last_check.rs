@@ -11,8 +11,8 @@ use bpmn::{ElementIndex, ElementKind};
 use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
-    elsewhere, handed_in, interrupted, locals, objections, open_work, pays, recount, refusals,
-    rests, tokens, waivers, way,
+    elsewhere, handed_in, interrupted, locals, open_work, pays, recount, refusals, rests, tokens,
+    waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -42,7 +42,6 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         found.extend(handed_in::overwritten(ctx, spot));
         found.extend(locals::approved_inside(ctx, spot));
     }
-    found.extend(objections::overtaken(ctx, &way));
     found.extend(waivers::dropped_detour(ctx));
     found.extend(failed_checks(ctx));
     found

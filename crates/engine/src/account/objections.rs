@@ -4,12 +4,11 @@
 use bpmn::{ElementIndex, Mode, OnReject};
 
 use super::called::inside;
-use super::{Entry, still_to_come, tokens, waivers};
 use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_going_back, is_retracted, refuses};
-use crate::back::{Spot, rules_of};
+use crate::back::rules_of;
 use crate::ctx::Ctx;
-use crate::event::{BackKind, DebtKind, UndoneBy};
+use crate::event::{BackKind, UndoneBy};
 use crate::instance::{Doer, Instance, Transition, Undoer};
 use crate::key::{Key, Millis};
 
@@ -23,30 +22,6 @@ pub(super) fn undoer(vote: &Transition) -> Option<&str> {
 /// Each lasts until its person or the whole node decides again.
 pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
     unanswered(ctx, node, |it| undoer(it).is_some())
-}
-
-/// The nodes whose approval of an earlier round stands again, because the flow has gone back past their refusal.
-pub(super) fn overtaken(ctx: &Ctx<'_>, way: &[Spot]) -> Vec<Entry> {
-    let state = ctx.state();
-    if !state.account().has_refusal() || state.account().cut_at() == 0 {
-        return Vec::new();
-    }
-    let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
-    let debt = |spot: &Spot| {
-        let visit = spot.visit(state);
-        let (node, id) = (visit.element, state.lost_say_at(visit.element)?.1);
-        let refusals = (finished_at(state, node) == Some(visit.gave) && id > visit.left)
-            .then(|| unanswered_at(ctx, node))?;
-        let is_owed = !refusals.is_empty()
-            && rules_of(ctx, node).on_reject != OnReject::Line
-            && ctx.model.around(node).all(|it| ctx.element(it).extras().repeat.is_none())
-            && !still_to_come(ctx.model.definition(), &places).contains(&node)
-            && !state.account().is_passed_over_since(node, id)
-            && !waivers::covers(ctx, DebtKind::Decision, id);
-        let people = refusals.into_iter().map(|it| it.operator).collect();
-        is_owed.then(|| Entry { people, ..Entry::new(DebtKind::Decision, state, *spot, id) })
-    };
-    way.iter().filter_map(debt).collect()
 }
 
 /// True if a person has to decide a node because of such a refusal. The move of an administrator that leads to the

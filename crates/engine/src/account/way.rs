@@ -369,6 +369,21 @@ pub(super) fn leads_to(definition: &Definition, flows: &[FlowIndex], node: Eleme
 /// The elements that are still to come for tokens at these places, or where they are. A line back
 /// counts only if no way to an approval avoids its target.
 pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet<ElementIndex> {
+    let is_needed = |at: &Point, it: &Point| matches!(it, Point::In(node) if !can_approve(definition, *at, Some(*node)) && can_approve(definition, *at, None));
+    let found = forward(definition, from, |it| from.iter().any(|at| is_needed(at, it)));
+    found.into_iter().map(Point::element).collect()
+}
+
+/// The places that can be reached without a line back.
+pub(crate) fn straight_on(definition: &Definition, from: Point) -> BTreeSet<Point> {
+    forward(definition, &[from], |_| false)
+}
+
+fn forward(
+    definition: &Definition,
+    from: &[Point],
+    goes_back_to: impl Fn(&Point) -> bool,
+) -> BTreeSet<Point> {
     let row = rows(definition);
     let leads_back = |from: Point, to: Point| {
         let (a, b) = (from.element(), to.element());
@@ -376,23 +391,18 @@ pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet
             && definition.element(a).parent == definition.element(b).parent
             && (1..=row[a.0 as usize]).contains(&row[b.0 as usize])
     };
-    let is_needed = |at: &Point, it: &Point| matches!(it, Point::In(node) if !can_approve(definition, *at, Some(*node)) && can_approve(definition, *at, None));
     let (mut found, mut todo) = (BTreeSet::new(), from.to_vec());
     while let Some(point) = todo.pop() {
         if found.insert(point) {
             let next = point.next(definition).into_iter();
-            todo.extend(
-                next.filter(|it| {
-                    !leads_back(point, *it) || from.iter().any(|at| is_needed(at, it))
-                }),
-            );
+            todo.extend(next.filter(|it| !leads_back(point, *it) || goes_back_to(it)));
         }
     }
-    found.into_iter().map(Point::element).collect()
+    found
 }
 
 /// True for an element at which people decide, here or in a called process.
-pub(super) fn is_decision(element: &bpmn::Element) -> bool {
+pub(crate) fn is_decision(element: &bpmn::Element) -> bool {
     matches!(element.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
 }
 

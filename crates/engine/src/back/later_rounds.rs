@@ -1,62 +1,82 @@
-//! Behind a drawn line back, the tasks of the earlier round stay on the way. To go back to one of them would erase
-//! the later round, and an approval of the earlier one would speak for a node that has objected since.
+//! Behind a drawn line back, the tasks of the earlier round stay on the way. To go back to one of them erases the
+//! later round, with whatever has kept that from coming as far. Nobody needs to know what that was.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::ElementIndex;
 
 use super::target::Spot;
-use crate::account::{Point, can_approve};
+use crate::account::{Point, can_approve, is_decision, straight_on, tokens};
 use crate::approval::lost_refusals::is_retracted;
-use crate::instance::{Instance, Visit};
+use crate::instance::{ActivityState, Instance, Visit};
 use crate::is_yes;
-use crate::library::Library;
 use crate::model::Model;
 
-/// A node that was passed before a visit, has objected since, and need not be passed again from there.
-pub(super) fn objector(
-    library: &dyn Library,
-    model: &Model,
-    state: &Instance,
-    spot: Spot,
-) -> Option<ElementIndex> {
-    let target = spot.visit(state);
-    let mut visits = Vec::from_iter(state.visits_that_stand().into_iter().map(|it| it.1));
-    visits
-        .retain(|it| state.visits(it.element) > 1 && (it.done.is_some() || !it.called.is_empty()));
-    let has_objected = |node: ElementIndex| {
-        let newest = visits.iter().filter(|it| it.element == node).max_by_key(|it| it.gave);
-        let newest = newest.filter(|it| it.gave > target.gave);
-        let lost = state.lost_say_at(node).map(|it| it.1);
-        match lost.filter(|at| *at > newest.map_or(target.gave, |it| it.gave)) {
-            Some(at) => !has_lost_no_objection(state, node, at),
-            None => newest.is_some_and(|it| objects(library, it)),
+/// A task or call that is drawn before the node of a visit, and that has held the request back in a later round.
+pub(super) fn holding_back(model: &Model, state: &Instance, spot: Spot) -> Option<ElementIndex> {
+    let (definition, target) = (model.definition(), spot.visit(state));
+    let later = later_visits(state, spot);
+    later.keys().find(|it| state.visits(**it) > 1)?;
+    let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
+    let goes_on_from = |node| {
+        let behind = straight_on(definition, Point::Out(node));
+        let is_end =
+            |it: &Point| it.next(definition).is_empty() && can_approve(definition, *it, None);
+        let mut own = places.iter().filter(|it| behind.contains(it));
+        places.is_empty() || own.any(|it| straight_on(definition, *it).iter().any(is_end))
+    };
+    let is_before =
+        |node| straight_on(definition, Point::Out(node)).contains(&Point::In(target.element));
+    let holds_back = |node: ElementIndex| {
+        let lost_at = lost_at(state, node);
+        match later.get(&node).map(Vec::as_slice) {
+            Some([earlier @ .., last]) if is_open(state, last) => {
+                !earlier.is_empty() || lost_at > target.gave || has_begun(state, last)
+            }
+            Some([.., last]) if last.gave > lost_at => {
+                let word = last.done.as_ref().and_then(|it| it.decision.as_deref());
+                word.is_some_and(|it| !is_yes(it)) || !goes_on_from(node)
+            }
+            _ => lost_at > target.gave,
         }
     };
-    let is_open = |node| state.activities().values().any(|it| it.element == node);
-    let earlier = visits.iter().filter(|it| it.left > 0 && it.left <= target.gave);
-    BTreeSet::from_iter(earlier.map(|it| it.element)).into_iter().find(|node| {
-        *node != target.element
-            && has_objected(*node)
-            && !is_open(*node)
-            && can_approve(model.definition(), Point::In(target.element), Some(*node))
+    later.keys().find(|it| is_before(**it))?;
+    let nodes = BTreeSet::from_iter(later.keys().copied().chain(state.lost_says().map(|it| it.0)));
+    let mut nodes = nodes.into_iter().filter(|it| is_decision(definition.element(*it)));
+    nodes.rfind(|it| is_before(*it) && holds_back(*it))
+}
+
+/// The visits that the way has passed behind one, by element, but for those of other runs.
+fn later_visits(state: &Instance, spot: Spot) -> BTreeMap<ElementIndex, Vec<&Visit>> {
+    let way = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
+    let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for later in way.skip_while(|it| *it != spot) {
+        let visit = later.visit(state);
+        if visit.gave > spot.visit(state).gave
+            && !state.is_of_another_run(later.branch, spot.branch)
+        {
+            found.entry(visit.element).or_default().push(visit);
+        }
+    }
+    found
+}
+
+/// When a node last returned the request or had its decision undone. 0 if its people have retracted that themselves.
+fn lost_at(state: &Instance, node: ElementIndex) -> u64 {
+    let at = state.lost_say_at(node).map_or(0, |it| it.1);
+    let last = state.decisions().iter().rfind(|it| it.element == node);
+    let undone = last.filter(|it| is_retracted(it)).and_then(|it| it.undone.as_ref());
+    if undone.is_some_and(|it| it.revision >= at) { 0 } else { at }
+}
+
+fn is_open(state: &Instance, visit: &Visit) -> bool {
+    state.activities().values().any(|it| (it.element, it.visit) == (visit.element, visit.number))
+}
+
+/// True for an open task or call in which somebody has decided.
+fn has_begun(state: &Instance, visit: &Visit) -> bool {
+    state.activities().iter().filter(|it| it.1.element == visit.element).any(|(id, open)| {
+        matches!(&open.state, ActivityState::Call(call) if call.worked)
+            || (state.task(*id).is_some() && !state.votes_of(*id).is_empty())
     })
-}
-
-/// True for another word than yes, and for a call in which somebody has refused.
-fn objects(library: &dyn Library, visit: &Visit) -> bool {
-    let word = visit.done.as_ref().and_then(|it| it.decision.as_deref());
-    let mut called = visit.called.iter().filter_map(|it| library.instance(*it));
-    word.is_some_and(|it| !is_yes(it)) || called.any(|it| it.account().has_refusal())
-}
-
-/// True if a revision has undone only approvals of a node, or what their people have retracted.
-fn has_lost_no_objection(state: &Instance, node: ElementIndex, at: u64) -> bool {
-    let mut undone = state
-        .decisions()
-        .iter()
-        .filter(|it| it.element == node && it.undone.as_ref().is_some_and(|it| it.revision >= at))
-        .peekable();
-    undone.peek().is_some()
-        && undone.all(|it| is_retracted(it) || it.decision.as_deref().is_none_or(is_yes))
 }

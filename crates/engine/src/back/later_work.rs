@@ -29,8 +29,8 @@ pub(super) fn why_not(ctx: &Ctx<'_>, spot: Spot, reading_counts: bool) -> Option
     });
     let followed = followed.or_else(|| since(ctx, spot, reading_counts));
     followed.or_else(|| reopen_around::why_not(ctx, &around, spot)).or_else(|| {
-        let node = later_rounds::objector(ctx.library, ctx.model, ctx.state(), spot)?;
-        Some(format!("{} has objected in a later round", ctx.element(node).id))
+        let node = later_rounds::holding_back(ctx.model, ctx.state(), spot)?;
+        Some(format!("{} has had the request in a later round", ctx.element(node).id))
     })
 }
 

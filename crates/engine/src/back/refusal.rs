@@ -25,7 +25,7 @@ pub(crate) enum Refusal {
     },
     /// An administrator has moved the flow to this node since, and the way from there does not lead to it.
     LeadsPast(ElementIndex),
-    /// It belongs to an earlier round, and the way from there does not lead to this node, which has objected since.
+    /// It belongs to an earlier round, and this node before it has held a later one back.
     EarlierRound(ElementIndex),
     /// It is outside of a compensation handler.
     OutsideHandler,
@@ -90,7 +90,7 @@ impl Refusal {
             }
             Self::EarlierRound(node) => {
                 let id = &model.definition().element(*node).id;
-                format!("it belongs to an earlier round, and {id} has objected since")
+                format!("it belongs to an earlier round, and {id} has had the request since")
             }
             Self::OutsideHandler => "it lies outside of a compensation handler".to_owned(),
             Self::NotListed => "the returnable list of the node does not name it".to_owned(),

@@ -313,9 +313,9 @@ impl<'a> Walk<'a> {
             return;
         };
         let element = candidate.element;
-        let objector = || later_rounds::objector(self.library, model, state, spot);
+        let holder = || later_rounds::holding_back(model, state, spot);
         let why = why.or_else(|| own_refusal(model, state, &candidate));
-        let why = why.or_else(|| objector().map(Refusal::EarlierRound));
+        let why = why.or_else(|| holder().map(Refusal::EarlierRound));
         if let Some(offered) = ended_call::offered(self.library, model, state, spot) {
             candidate.by_person = offered.has_decision || offered.previous.is_some();
             if why.is_none() {

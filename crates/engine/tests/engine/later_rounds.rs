@@ -1,11 +1,11 @@
-//! Nobody goes back into an earlier round, past a node that has objected in a later one.
+//! Nobody goes back into an earlier round, past a node that has held a later one back.
 
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
 
 const MIA: &str = "user a who=mia +guarded=amount";
-const OBJECTED: &str = "has objected";
+const OBJECTED: &str = "has had the request";
 
 /// Mia has approved, the CFO has rejected, and the draft has come to Mia again.
 fn second_round(first_stage: &str) -> Family {
@@ -63,4 +63,50 @@ fn a_call_that_was_rejected_has_objected() {
     family.caller("complete b user=cfo decision=reject; complete d user=ines");
     family.child("complete a user=mia decision=reject");
     says(&family.caller("return d user=ines to=b"), OBJECTED);
+}
+
+#[test]
+fn any_answer_that_leads_back_holds_the_request_back() {
+    let mut family = Family::start(
+        "start s -> d\nuser d assignee=ines -> w\nxor w -> a [= amount > 1000], c default
+        user a assignee=mia -> x\nxor x -> f [= ok = false], c default\nuser f assignee=fay -> d
+        user c who=cfo -> y\nxor y -> f [= decision = \"reject\"], e default\nend e",
+        IDLE,
+    );
+    family.caller("complete d user=ines; complete c user=cfo decision=reject; complete f user=fay");
+    family.caller("complete d user=ines $amount=9000; complete a user=mia $ok=false");
+    says(&family.caller("return f user=fay to=c"), OBJECTED);
+    family.caller("return f user=fay to=a; complete a user=mia $ok=true");
+    assert_eq!(family.state(), "c");
+}
+
+#[test]
+fn a_branch_returns_to_the_draft_of_its_own_round() {
+    let mut family = Family::start(
+        "start s -> d\nuser d assignee=ines -> f\nand f -> a, b\nuser a who=mia -> j
+        user b who=bob back.outOfParallel=true -> j\nand j -> x
+        xor x -> d [= decision = \"reject\"], e default\nend e",
+        IDLE,
+    );
+    let round = "complete d user=ines; complete a user=mia decision=reject";
+    family.caller(&format!("{round}; complete b user=bob; {round}"));
+    family.caller("return b user=bob to=d siblings=cancel");
+    assert_eq!(family.state(), "d");
+}
+
+#[test]
+fn a_node_does_not_go_back_past_its_own_reject() {
+    for rules in ["", "+onReject=initiator"] {
+        let mut family = second_round(&format!("{MIA} {rules} -> x"));
+        family.caller("complete a user=mia decision=reject; complete d user=ines");
+        says(&family.caller("return a user=mia to=c"), OBJECTED);
+    }
+}
+
+#[test]
+fn retracts_lead_back_one_after_the_other() {
+    let mut family = second_round(&format!("{MIA} -> x"));
+    family.caller("complete a user=mia decision=reject; retract a user=mia; retract d user=ines");
+    family.caller("retract c user=cfo; complete c user=cfo");
+    assert_eq!(family.state(), "pay");
 }

@@ -2,7 +2,9 @@
 
 use engine::IncidentCode;
 
+use crate::derived_values::IDLE;
 use crate::one_account::Family;
+use crate::owed_people::says;
 
 const PAY: &str = "job pay pays=true -> e\nend e outcome=paid";
 const MANAGER: &str = "start s -> m\nuser m who=max +guarded=amount";
@@ -398,6 +400,25 @@ fn a_refusal_outlasts_more_decisions_than_an_instance_keeps() {
             family.caller(&format!("{}; {act}; {}", round("$risky=true"), round(change)));
             family.caller("wait 3600001");
             assert_eq!(family.state() == "pay", is_paid, "{task} {act}: {}", family.state());
+        }
+    }
+}
+
+#[test]
+fn the_value_that_comes_with_a_reject_is_refused_too() {
+    for rules in ["+mode=all +waitAll=true", "+mode=vote +passAt=2"] {
+        for (word, wanted) in [("reject", "c lacks the approval"), ("approve", "pay")] {
+            let text = format!(
+                "start s -> m\nuser m who=mia +guarded=amount -> x\nxor x -> c [= amount > 50], pay default
+                user c who=cfo,ceo,coo {rules} +guarded=amount -> pay\njob pay pays=true -> e\nend e"
+            );
+            let mut family = Family::start(&text, IDLE);
+            family.members[0].may_stop = word == "reject";
+            family.caller(&format!(
+                "complete m user=mia; complete c user=cfo decision={word} $amount=40"
+            ));
+            family.caller("complete m user=mia");
+            says(&family.state(), wanted);
         }
     }
 }

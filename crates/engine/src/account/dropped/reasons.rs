@@ -7,6 +7,7 @@ use bpmn::{ElementIndex, FlowIndex};
 use expr::Value;
 
 use crate::account::{calls, choices, rests, way, weight};
+use crate::approval::lost_refusals::{is_undone_by_engine, refuses};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -72,7 +73,19 @@ pub(super) fn reasons_since(
 ) -> Variables {
     let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, since, 0).into_iter();
     let changed = changed.map(|it| (author(ctx, &it.name), it.name));
-    reasons(ctx, (node, guards), changed.collect(), firm_changes(ctx, since))
+    let mut found = reasons(ctx, (node, guards), changed.collect(), firm_changes(ctx, since));
+    let refused = Vec::from_iter(found.keys().filter(|it| came_with_refusal(ctx, node, it)));
+    let refused = BTreeSet::from_iter(refused.into_iter().flat_map(|it| ctx.model.made_of(it)));
+    found.retain(|name, _| !refused.contains(&**name));
+    found
+}
+
+/// True if a refusal at a node has brought the present value of a variable, and that has made the engine go back.
+/// It is the very value that was refused.
+fn came_with_refusal(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let vote = ctx.state().writer_of(name).map(|it| it.vote);
+    let mut own = ctx.state().decisions().iter().filter(|it| Some(it.revision) == vote);
+    own.any(|it| it.element == node && refuses(it) && is_undone_by_engine(it))
 }
 
 /// The `firm` changes that can end the refusal of a node: what it guards, and what the initiator has changed. If it guards
