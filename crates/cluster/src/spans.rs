@@ -2,6 +2,9 @@
 //!
 //! A span has names, numbers and codes, but never a text of a caller or a handler. Like the log,
 //! the spans of a process go to one place, and nobody waits for them: what does not fit is dropped.
+//!
+//! They are made by hand in four places, since spans made from the log could leak variables. They are in no fact,
+//! so a new leader loses them.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};

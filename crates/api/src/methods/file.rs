@@ -2,6 +2,9 @@
 //!
 //! An upload goes through the log of partition 0 in small pieces, one after the other. It counts when all
 //! pieces are there. If S3 keeps the content, the log only says whose it is and that it is whole.
+//!
+//! References are checked when they are written, because a check at download could not follow one into a called
+//! process. Each owner has a copy of a file, so nothing counts references.
 
 use access::secret;
 use actors::ports::Clock;
