@@ -402,7 +402,7 @@ fn forward(
 }
 
 /// True for an element at which people decide, here or in a called process.
-pub(crate) fn is_decision(element: &bpmn::Element) -> bool {
+pub(super) fn is_decision(element: &bpmn::Element) -> bool {
     matches!(element.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
 }
 

@@ -3,70 +3,121 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::ElementIndex;
+use bpmn::{Definition, ElementIndex, ElementKind};
 
+use super::moved;
 use super::target::Spot;
-use crate::account::{Point, can_approve, is_decision, straight_on, tokens};
-use crate::approval::lost_refusals::is_retracted;
-use crate::instance::{ActivityState, Instance, Visit};
+use crate::account::{Point, can_approve, can_reach, straight_on, tokens};
+use crate::approval::lost_refusals::{is_retracted, refuses};
+use crate::instance::{ActivityState, Instance, Transition, Visit};
 use crate::is_yes;
 use crate::model::Model;
 
-/// A task or call that is drawn before the node of a visit, and that has held the request back in a later round.
+/// A task or call that the flow would not pass from a visit on, and that has held the request back in a later round.
 pub(super) fn holding_back(model: &Model, state: &Instance, spot: Spot) -> Option<ElementIndex> {
-    let (definition, target) = (model.definition(), spot.visit(state));
-    let later = later_visits(state, spot);
-    later.keys().find(|it| state.visits(**it) > 1)?;
+    let (definition, target) = (model.definition(), spot.visit(state).element);
+    let (since, later) = later_visits(model, state, spot);
+    let lost = state.lost_says().map(|it| it.0).filter(|it| has_lost_say(state, *it, since));
+    let lost = BTreeSet::from_iter(lost);
+    let again = later.keys().copied().filter(|it| state.visits(*it) > 1);
+    again.chain(lost.iter().copied()).next()?;
+
     let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
-    let goes_on_from = |node| {
-        let behind = straight_on(definition, Point::Out(node));
-        let is_end =
-            |it: &Point| it.next(definition).is_empty() && can_approve(definition, *it, None);
-        let mut own = places.iter().filter(|it| behind.contains(it));
-        places.is_empty() || own.any(|it| straight_on(definition, *it).iter().any(is_end))
-    };
-    let is_before =
-        |node| straight_on(definition, Point::Out(node)).contains(&Point::In(target.element));
-    let holds_back = |node: ElementIndex| {
-        let lost_at = lost_at(state, node);
-        match later.get(&node).map(Vec::as_slice) {
-            Some([earlier @ .., last]) if is_open(state, last) => {
-                !earlier.is_empty() || lost_at > target.gave || has_begun(state, last)
-            }
-            Some([.., last]) if last.gave > lost_at => {
-                let word = last.done.as_ref().and_then(|it| it.decision.as_deref());
-                word.is_some_and(|it| !is_yes(it)) || !goes_on_from(node)
-            }
-            _ => lost_at > target.gave,
+    let on_main_way = Vec::from_iter(places.iter().filter(|it| leads_to_end(definition, **it)));
+    let is_before = |node| straight_on(definition, Point::Out(node)).contains(&Point::In(target));
+    if on_main_way.len() == places.len() && !later.keys().any(|it| is_before(*it)) {
+        return None;
+    }
+    let holds_back = |node: ElementIndex| match later.get(&node).map(Vec::as_slice) {
+        Some([earlier @ .., last]) if is_open(state, last) => {
+            let has_refused =
+                lost.contains(&node) && last_decision(state, node).is_some_and(refuses);
+            !earlier.is_empty() || has_refused || has_begun(state, last)
         }
+        Some([.., last]) if !lost.contains(&node) => {
+            let word = last.done.as_ref().and_then(|it| it.decision.as_deref());
+            let behind = straight_on(definition, Point::Out(node));
+            let has_gone_on = places.is_empty() || on_main_way.iter().any(|it| behind.contains(it));
+            word.is_some_and(|it| !is_yes(it)) || !has_gone_on
+        }
+        _ => lost.contains(&node),
     };
-    later.keys().find(|it| is_before(**it))?;
-    let nodes = BTreeSet::from_iter(later.keys().copied().chain(state.lost_says().map(|it| it.0)));
-    let mut nodes = nodes.into_iter().filter(|it| is_decision(definition.element(*it)));
-    nodes.rfind(|it| is_before(*it) && holds_back(*it))
+    let ahead = next_round(definition, Point::In(target));
+    let in_circle = can_reach(definition, [Point::In(target)], None);
+    let nodes = BTreeSet::from_iter(later.keys().chain(&lost).copied());
+    nodes.into_iter().rfind(|it| {
+        has_voice(definition, state, *it)
+            && in_circle.contains(&Point::In(*it))
+            && !ahead.contains(&Point::In(*it))
+            && is_before(*it)
+            && holds_back(*it)
+    })
 }
 
-/// The visits that the way has passed behind one, by element, but for those of other runs.
-fn later_visits(state: &Instance, spot: Spot) -> BTreeMap<ElementIndex, Vec<&Visit>> {
+/// False for a task that is for everybody, unless somebody has refused there.
+fn has_voice(definition: &Definition, state: &Instance, node: ElementIndex) -> bool {
+    match &definition.element(node).kind {
+        ElementKind::UserTask(task) => {
+            task.names_people() || last_decision(state, node).is_some_and(refuses)
+        }
+        kind => matches!(kind, ElementKind::CallActivity(_)),
+    }
+}
+
+/// True if a place leads to an approval without a line back.
+fn leads_to_end(definition: &Definition, from: Point) -> bool {
+    let approves = |it: &Point| {
+        it.next(definition).is_empty() && can_approve(definition, Point::In(it.element()), None)
+    };
+    straight_on(definition, from).iter().any(approves)
+}
+
+/// All that the flow can pass from a place on. On a way back, as at a task that corrects, that includes the next round.
+fn next_round(definition: &Definition, from: Point) -> BTreeSet<Point> {
+    let own = straight_on(definition, from);
+    if leads_to_end(definition, from) {
+        return own;
+    }
+    let back = own.iter().flat_map(|it| it.next(definition)).filter(|it| !own.contains(it));
+    back.flat_map(|it| straight_on(definition, it)).chain(own.iter().copied()).collect()
+}
+
+/// The visits that the way has passed behind one, by element, and the revision from which they count. Those of other
+/// runs don't, nor those before the move of an administrator.
+fn later_visits<'s>(
+    model: &Model,
+    state: &'s Instance,
+    spot: Spot,
+) -> (u64, BTreeMap<ElementIndex, Vec<&'s Visit>>) {
     let way = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
-    let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    let (mut since, mut found) = (spot.visit(state).gave, BTreeMap::<_, Vec<_>>::new());
     for later in way.skip_while(|it| *it != spot) {
         let visit = later.visit(state);
-        if visit.gave > spot.visit(state).gave
-            && !state.is_of_another_run(later.branch, spot.branch)
-        {
-            found.entry(visit.element).or_default().push(visit);
+        if visit.gave <= since || state.is_of_another_run(later.branch, spot.branch) {
+            continue;
         }
+        if moved::target_at(model, state, later).is_some() {
+            (since, found) = (visit.gave, BTreeMap::new());
+        }
+        found.entry(visit.element).or_default().push(visit);
     }
-    found
+    (since, found)
 }
 
-/// When a node last returned the request or had its decision undone. 0 if its people have retracted that themselves.
-fn lost_at(state: &Instance, node: ElementIndex) -> u64 {
-    let at = state.lost_say_at(node).map_or(0, |it| it.1);
-    let last = state.decisions().iter().rfind(|it| it.element == node);
-    let undone = last.filter(|it| is_retracted(it)).and_then(|it| it.undone.as_ref());
-    if undone.is_some_and(|it| it.revision >= at) { 0 } else { at }
+/// True if a node has returned the request since a revision, or others have undone its decision, and it has not
+/// decided again.
+fn has_lost_say(state: &Instance, node: ElementIndex, since: u64) -> bool {
+    let Some((number, at)) = state.lost_say_at(node).filter(|it| it.1 > since) else {
+        return false;
+    };
+    let retracted = last_decision(state, node).filter(|it| is_retracted(it));
+    let stands = |it: &Visit| it.element == node && it.number >= number && !is_open(state, it);
+    retracted.and_then(|it| it.undone.as_ref()).is_none_or(|it| it.revision < at)
+        && !state.visits_that_stand().iter().any(|it| stands(it.1))
+}
+
+fn last_decision(state: &Instance, node: ElementIndex) -> Option<&Transition> {
+    state.decisions().iter().rfind(|it| it.element == node)
 }
 
 fn is_open(state: &Instance, visit: &Visit) -> bool {

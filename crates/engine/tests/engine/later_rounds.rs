@@ -110,3 +110,39 @@ fn retracts_lead_back_one_after_the_other() {
     family.caller("retract c user=cfo; complete c user=cfo");
     assert_eq!(family.state(), "pay");
 }
+
+/// Rejects lead to a task of the initiator, and that to Mia again.
+fn with_fix_task() -> Family {
+    let mut family = Family::start(
+        "start s -> d\nuser d assignee=ines -> a\nuser a who=mia +onReject=o -> b\nuser b who=bob -> c
+        user c who=cfo -> y\nxor y -> o [= decision = \"reject\"], e default\nuser o assignee=ines -> a\nend e",
+        IDLE,
+    );
+    family.caller("complete d user=ines; complete a user=mia; complete b user=bob");
+    family.caller("complete c user=cfo decision=reject");
+    family
+}
+
+#[test]
+fn a_task_on_the_way_back_stays_a_target_but_hides_no_return() {
+    for objection in
+        ["complete a user=mia decision=reject", "complete a user=mia; return b user=bob to=o"]
+    {
+        let mut family = with_fix_task();
+        family.caller(&format!("complete o user=ines; {objection}"));
+        assert_eq!(family.state(), "o");
+        says(&family.caller("return o user=ines to=c"), OBJECTED);
+        says(&family.caller("retract c user=cfo"), OBJECTED);
+    }
+}
+
+#[test]
+fn an_approval_that_the_flow_has_jumped_over_stays_a_target() {
+    for (to, again) in [("a", "complete a user=mia"), ("d", "complete d user=ines")] {
+        let mut family = with_fix_task();
+        family.caller("retract c user=cfo");
+        family.caller(&format!("return c user=cfo to={to} resubmit=straight_back; {again}"));
+        family.caller("complete c user=cfo decision=reject; return o user=ines to=b");
+        assert_eq!(family.state(), "b");
+    }
+}
