@@ -22,8 +22,9 @@ pub(super) fn holding_back(model: &Model, state: &Instance, spot: Spot) -> Optio
     let again = later.keys().copied().filter(|it| state.visits(*it) > 1);
     again.chain(lost.iter().copied()).next()?;
 
-    let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
-    let on_main_way = Vec::from_iter(places.iter().filter(|it| leads_to_end(definition, **it)));
+    let places = tokens(state).into_iter().map(|it| it.1);
+    let places = Vec::from_iter(places.filter(|it| model.is_main(it.element())));
+    let on_main_way = Vec::from_iter(places.iter().filter(|it| leads_to_end(model, **it)));
     let is_before = |node| straight_on(definition, Point::Out(node)).contains(&Point::In(target));
     if on_main_way.len() == places.len() && !later.keys().any(|it| is_before(*it)) {
         return None;
@@ -42,7 +43,7 @@ pub(super) fn holding_back(model: &Model, state: &Instance, spot: Spot) -> Optio
         }
         _ => lost.contains(&node),
     };
-    let ahead = next_round(definition, Point::In(target));
+    let ahead = next_round(model, Point::In(target));
     let in_circle = can_reach(definition, [Point::In(target)], None);
     let nodes = BTreeSet::from_iter(later.keys().chain(&lost).copied());
     nodes.into_iter().rfind(|it| {
@@ -64,18 +65,22 @@ fn has_voice(definition: &Definition, state: &Instance, node: ElementIndex) -> b
     }
 }
 
-/// True if a place leads to an approval without a line back.
-fn leads_to_end(definition: &Definition, from: Point) -> bool {
+/// True if a place leads to an approval without a line back. The end of a reminder is none.
+fn leads_to_end(model: &Model, from: Point) -> bool {
+    let definition = model.definition();
     let approves = |it: &Point| {
-        it.next(definition).is_empty() && can_approve(definition, Point::In(it.element()), None)
+        model.is_main(it.element())
+            && it.next(definition).is_empty()
+            && can_approve(definition, Point::In(it.element()), None)
     };
     straight_on(definition, from).iter().any(approves)
 }
 
 /// All that the flow can pass from a place on. On a way back, as at a task that corrects, that includes the next round.
-fn next_round(definition: &Definition, from: Point) -> BTreeSet<Point> {
+fn next_round(model: &Model, from: Point) -> BTreeSet<Point> {
+    let definition = model.definition();
     let own = straight_on(definition, from);
-    if leads_to_end(definition, from) {
+    if leads_to_end(model, from) {
         return own;
     }
     let back = own.iter().flat_map(|it| it.next(definition)).filter(|it| !own.contains(it));

@@ -115,7 +115,8 @@ fn retracts_lead_back_one_after_the_other() {
 fn with_fix_task() -> Family {
     let mut family = Family::start(
         "start s -> d\nuser d assignee=ines -> a\nuser a who=mia +onReject=o -> b\nuser b who=bob -> c
-        user c who=cfo -> y\nxor y -> o [= decision = \"reject\"], e default\nuser o assignee=ines -> a\nend e",
+        user c who=cfo -> y\nxor y -> o [= decision = \"reject\"], e default\nuser o assignee=ines -> a\nend e outcome=e
+        boundary t on=o duration=PT1H keep -> h\nend h outcome=h",
         IDLE,
     );
     family.caller("complete d user=ines; complete a user=mia; complete b user=bob");
