@@ -276,17 +276,32 @@ fn changed_since_start(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     let is_submitted = |it: &rests::Changed| it.is_submitted(ctx);
     let seen = changed.iter().any(is_submitted).then(|| guarded_by_callers(ctx, true));
     let all = Vec::from_iter(&changed);
+    let above = against_further_callers(ctx, &all);
     let against = changed.iter().filter(|it| {
         (guarded.contains(&*it.name) && !own_values::agrees(ctx, branch, &it.name))
             || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
-            || outdates_caller(ctx, it, &all)
+            || outdates_caller(ctx, (it, &all), &above)
             || handed_in::is_stale(ctx, it, &all)
     });
     against.map(|it| it.name.to_string()).collect()
 }
 
-/// True if a change would outdate a choice on the way to the call.
-fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed, all: &[&rests::Changed]) -> bool {
+/// The variables of the caller that all changes together would turn against its own callers. To ask that for each
+/// change would multiply the work with every level.
+fn against_further_callers(ctx: &Ctx<'_>, all: &[&rests::Changed]) -> Vec<String> {
+    let read = |caller: &Ctx<'_>, call: &Activity, _: &Variables| {
+        let is_refused = refusals::carries_one(caller, call.branch, Point::In(call.element));
+        if is_refused { Vec::new() } else { changed_against_callers(caller, call.branch) }
+    };
+    all.iter().find_map(|it| as_if_handed_back(ctx, (it, all), read)).unwrap_or_default()
+}
+
+/// True if a change would outdate a choice on the way to the call, or is among those that count `above` it.
+fn outdates_caller(
+    ctx: &Ctx<'_>,
+    changes: (&rests::Changed, &[&rests::Changed]),
+    above: &[String],
+) -> bool {
     let outdates = |caller: &Ctx<'_>, call: &Activity, copies: &Variables| {
         let (here, is_copy) =
             (Point::In(call.element), |it: &String| copies.contains_key(it.as_str()));
@@ -300,10 +315,9 @@ fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed, all: &[&rests::Change
             || copies.keys().any(|it| unasked::sets_off_guard(caller, call, it))
             || rests::outdated_in_replaced_flow(caller).iter().any(counts)
             || waivers::outdated(caller, Some(call.branch)).iter().any(counts)
-            || (!refusals::carries_one(caller, call.branch, here)
-                && changed_against_callers(caller, call.branch).iter().any(is_copy))
+            || above.iter().any(is_copy)
     };
-    holds_once_handed_back(ctx, (change, all), outdates)
+    holds_once_handed_back(ctx, changes, outdates)
 }
 
 /// A node of a caller whose work would stay with the old value, if that caller asked again because of a change.

@@ -278,3 +278,20 @@ fn a_source_does_not_change_behind_what_a_called_process_has_made_of_the_result(
     family.child("complete b user=bob $note=1");
     assert_eq!(in_call(&family, "total"), ("pay".into(), "119.00".into()));
 }
+
+#[test]
+fn several_changes_count_together_however_deep_the_call() {
+    let call = "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\"/>\
+        <zeebe:ioMapping><zeebe:input source=\"= depth + 1\" target=\"depth\"/></zeebe:ioMapping>\
+        </extensionElements></callActivity>\nflow c -> e";
+    let nested = format!("start s -> x\nxor x -> c [= depth < 16], b default\n{call}");
+    for (sent, is_paid) in [("$amount=900 $qty=90", false), ("$amount=90 $qty=9", true)] {
+        let mut family = Family::of(
+            &format!("{BY_PRODUCT}\n{call}\nend e"),
+            &PAYS.replace("start s -> b", &nested),
+        );
+        family.caller("start by=ines $amount=10 $qty=1 $note=1 $depth=0");
+        family.child(&format!("complete b user=bob $note=2 {sent}"));
+        assert_eq!(family.members[16].nodes(), [if is_paid { "pay" } else { "b" }]);
+    }
+}
