@@ -9,7 +9,7 @@ use bpmn::{Definition, ElementIndex, ElementKind, FlowIndex};
 
 use super::own_lines::leads_on;
 use super::way::is_decision;
-use super::{Point, called, calls, can_approve, has_effect, shared_lines, words};
+use super::{Point, calls, can_approve, has_effect, shared_lines, words};
 use crate::ctx::Ctx;
 use crate::model::{Role, readers};
 use crate::{APPROVE, is_refusal};
@@ -71,10 +71,7 @@ pub(super) fn at_call<T>(
     ctx: &Ctx<'_>,
     read: impl FnOnce(&Ctx<'_>, ElementIndex) -> T,
 ) -> Option<T> {
-    let parent = ctx.state().parent()?;
-    called::inside(ctx, parent.instance, |caller| {
-        Some(read(caller, caller.state().activity(parent.call)?.element))
-    })?
+    calls::in_caller(ctx, |caller, call| read(caller, call.element))
 }
 
 /// True if the lines behind a node lead a word where they lead an approval.

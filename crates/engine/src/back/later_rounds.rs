@@ -16,6 +16,8 @@ use crate::model::Model;
 /// A task or call that the flow would not pass from a visit on, and that has held the request back in a later round.
 pub(super) fn holding_back(model: &Model, state: &Instance, spot: Spot) -> Option<ElementIndex> {
     let (definition, target) = (model.definition(), spot.visit(state).element);
+    // Most requests never come to a node twice, and each list of targets asks this.
+    (0u32..).map(ElementIndex).take(definition.elements.len()).find(|it| state.visits(*it) > 1)?;
     let (since, later) = later_visits(model, state, spot);
     let lost = state.lost_says().map(|it| it.0).filter(|it| has_lost_say(state, *it, since));
     let lost = BTreeSet::from_iter(lost);

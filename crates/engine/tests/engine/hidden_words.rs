@@ -8,7 +8,7 @@ use crate::owed_people::says;
 const MIA: &str = "user a who=mia +guarded=amount +words=escalate";
 const LINES: &str = "xor x -> v [= decision = \"escalate\"], pay default";
 const REST: &str = "user v who=vp +guarded=amount -> pay\njob pay pays=true -> e\nend e";
-const HIDDEN: &str = "has read a variable `decision` in the place of the `escalate` of";
+const HIDDEN: &str = "has said `escalate`, but";
 
 #[test]
 fn a_worker_does_not_take_an_escalation_back() {

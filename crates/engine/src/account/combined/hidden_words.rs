@@ -58,7 +58,7 @@ pub(super) fn overruled(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     }
     let [own, node] = [visit.element, *node].map(|it| &ctx.element(it).id);
     let told =
-        format!("{own} has read a variable `decision` in the place of the `{word}` of {node}");
+        format!("{node} has said `{word}`, but {own} has read a variable `decision` instead");
     unread(ctx, spot, vec![word.clone()], told, Some(retry))
 }
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, FormField};
 use expr::Value;
 
-use super::calculate::add_results;
+use super::calculate::{add_results, has_results};
 use super::range;
 use crate::account::calls;
 use crate::command::Variables;
@@ -125,8 +125,7 @@ fn results(ctx: &Ctx<'_>, layers: &[&Variables]) -> BTreeMap<Arc<str>, Derived> 
 
 /// True if the form of an instance, or of one of its callers, has results.
 fn calculates(ctx: &Ctx<'_>) -> bool {
-    ctx.model.definition().form.iter().any(|it| is_whole_result(it).is_some())
-        || calls::in_caller(ctx, |caller, _| calculates(caller)) == Some(true)
+    has_results(ctx.model) || calls::in_caller(ctx, |caller, _| calculates(caller)) == Some(true)
 }
 
 /// None for a field to which the engine adds nothing.

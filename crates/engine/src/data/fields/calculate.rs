@@ -217,7 +217,7 @@ pub(crate) fn follow(ctx: &Ctx<'_>, set: &mut Variables) {
 }
 
 /// True if the engine adds something to what is entered.
-fn has_results(model: &Model) -> bool {
+pub(super) fn has_results(model: &Model) -> bool {
     !model.form().order.is_empty() || range::fields(model).next().is_some()
 }
 
