@@ -37,6 +37,7 @@ mod function;
 mod infer;
 mod known_names;
 mod limits;
+mod mentions;
 mod meter;
 mod outline;
 mod parse;

@@ -177,10 +177,7 @@ impl Checker<'_> {
 
     /// What an expression reads, with the columns of each table that it names.
     fn read_with_columns(&self, slot: Slot, expression: Option<&Expression>) -> Vec<Slot> {
-        let words = expression.iter().flat_map(|it| {
-            it.source.split(|letter: char| !letter.is_alphanumeric() && letter != '_')
-        });
-        let words: BTreeSet<&str> = words.collect();
+        let words = expression.map(|it| self.model.program(it).entry_names()).unwrap_or_default();
         let mut read = self.read(slot, expression);
         for (field, _) in read.clone().into_iter().filter(|(_, column)| column.is_none()) {
             let columns = self.fields[field].columns.iter().enumerate();

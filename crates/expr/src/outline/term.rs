@@ -106,7 +106,7 @@ impl Program {
         }
     }
 
-    fn text_at(&self, id: NodeId) -> Option<&Arc<str>> {
+    pub(crate) fn text_at(&self, id: NodeId) -> Option<&Arc<str>> {
         if let Node::Literal(Value::String(text)) = self.node(id) { Some(text) } else { None }
     }
 

@@ -10,6 +10,7 @@ mod feel_functions;
 mod feel_ranges;
 mod feel_temporal;
 mod functions_as_values;
+mod mentions;
 mod misfits;
 mod unary_tests;
 mod uel;

@@ -49,10 +49,14 @@ impl Condition {
         *value != Value::Null || matches!(self, Self::Of(it) if it.names().contains(name))
     }
 
+    pub(super) fn program(&self) -> Option<&Program> {
+        if let Self::Of(program) = self { Some(program) } else { None }
+    }
+
     /// The variables that it may read.
     pub(super) fn names(&self) -> impl Iterator<Item = &Arc<str>> {
-        let program = if let Self::Of(program) = self { Some(program) } else { None };
-        let names = program.into_iter().flat_map(|it| it.names().iter().chain(it.signed_names()));
+        let names =
+            self.program().into_iter().flat_map(|it| it.names().iter().chain(it.signed_names()));
         names.filter(|name| &***name != INITIATOR)
     }
 

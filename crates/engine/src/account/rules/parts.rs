@@ -30,20 +30,12 @@ pub(in crate::account) fn misses_change(
         let is_calculated = |it: &str| ctx.model.field(it).is_some_and(|it| it.calculate.is_some());
         ctx.model.made_of(source).intersection(&read).any(|it| it != source && !is_calculated(it))
     };
+    let fields = ctx.model.definition().form.iter().flat_map(|it| it.columns.iter().chain([it]));
+    let formulas = fields.filter_map(|it| it.calculate.as_ref()).map(|it| ctx.model.program(it));
+    let readers = formulas.chain(force.bindings.iter().filter_map(|it| it.condition.program()));
     let is_named = |entry: &str| {
-        let fields = ctx.model.definition().form.iter();
-        let fields = fields.flat_map(|it| it.columns.iter().chain([it]));
-        let formulas = fields.filter_map(|it| it.calculate.as_ref()).map(|it| &it.source);
-        let conditions = force.bindings.iter().filter_map(|it| it.rule.when.as_ref());
-        formulas.chain(conditions).any(|it| has_word(it, entry))
+        readers.clone().any(|it| it.reads_unnamed_entries() || it.entry_names().contains(entry))
     };
     let mut changed = old.keys().chain(new.keys()).filter(|it| old.get(*it) != new.get(*it));
     sources.iter().any(is_computed) || (!sources.is_empty() && changed.any(|it| is_named(it)))
-}
-
-fn has_word(text: &str, word: &str) -> bool {
-    let is_of_word = |it: char| it.is_alphanumeric() || it == '_';
-    text.match_indices(word).any(|(at, _)| {
-        !text[..at].ends_with(is_of_word) && !text[at + word.len()..].starts_with(is_of_word)
-    })
 }
