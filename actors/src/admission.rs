@@ -3,6 +3,9 @@
 //! It counts requests in flight and their bytes. It never waits: a request gets a permit now or is
 //! refused. Timers and leases that the partition starts itself need no permit; their own actors
 //! limit them.
+//!
+//! Short queues keep timers and heartbeats on time. The limit is fixed: an adaptive one would need no setting, but the
+//! costs of requests differ a thousandfold. A stuck request returns its permit.
 
 pub(crate) mod homes;
 

@@ -4,6 +4,9 @@
 //! Every node asks all others once a second, and also when somebody asks for the state of the
 //! cluster. With the question it sends what it has on disk, and the others remember that. The last
 //! answer is kept, so that a node that is gone is shown as it was.
+//!
+//! Peers remember how far a node was because a folder that was set back looks complete, and could help elect a leader
+//! without acknowledged entries. Storing each vote on two nodes would catch every case, but costs a round trip per write.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};

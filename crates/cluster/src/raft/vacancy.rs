@@ -5,6 +5,7 @@
 //! election if a majority sees the same. So neither one broken link nor a reset deposes a leader.
 //!
 //! This only chooses the time of an election. The votes follow the rules of Raft, and no read rests on a lease.
+//! It does not help if a machine falls silent.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
