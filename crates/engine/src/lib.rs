@@ -122,7 +122,7 @@ pub use rejection::Rejection;
 pub use rights::{Denied, Shown, Sight, Work, check_own_start, problems_of_own_start};
 pub use step::{Effect, Step, Terms, step, step_with};
 pub use time::retention::Retention;
-pub use view::actions::{actions, demands};
+pub use view::actions::{actions, demands, other_words};
 pub use view::advice::{Advice, VoteCount, advice, votes_today};
 pub use view::ahead::{
     Case, CaseFailure, CaseResult, Expectation, Made, MoveKind, TableResult, Trial, TrialMove,

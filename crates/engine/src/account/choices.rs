@@ -63,9 +63,7 @@ fn of_turned_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>
     if skips(&Variables::new()) || !skips(&then.collect()) {
         return Vec::new();
     }
-    let guarded =
-        changed.into_iter().filter(|it| it.was_set() && rests::guards(ctx, node, &it.name));
-    guarded.map(|it| it.name).collect()
+    changed.into_iter().map(|it| it.name).filter(|it| rests::guards(ctx, node, it)).collect()
 }
 
 /// What the lines of a visit have chosen. If the flow has gone straight back from it, the earlier choice holds.
@@ -98,8 +96,9 @@ fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     // Whatever has turned the lines, the other way may guard something else that has changed.
     if names.is_empty() && !left_out.near.is_empty() {
         let changed = rests::changed(state, branch, visit.gave.max(visit.left), 0).into_iter();
-        let changed = changed.filter(rests::Changed::was_set).map(|it| it.name);
-        names.extend(changed.filter(|name| left_out.is_concerned(ctx, name, None)));
+        names.extend(
+            changed.map(|it| it.name).filter(|name| left_out.is_concerned(ctx, name, None)),
+        );
     }
     names
 }
@@ -136,8 +135,14 @@ pub(super) fn is_left_out_now(ctx: &Ctx<'_>, spot: Spot, name: &Arc<str>) -> boo
         let at_first = route::choose(ctx, spot.branch, first.element, &inputs).ok()??;
         Some(!leads_there(&at_first.flows))
     };
-    let before = state.branches_around(spot.branch).flat_map(|it| &state.branch(it).path);
-    before.filter(|it| it.gave < visit.gave).any(|it| has_turned(it) == Some(true))
+    let before = || state.branches_around(spot.branch).flat_map(|it| &state.branch(it).path);
+    // Lines behind an earlier round of the node do not keep a new request from it. The count of a loop says nothing
+    // about a new request.
+    let is_round = |it: &&Visit| it.element == visit.element && it.done.is_some();
+    let rounds =
+        before().filter(is_round).filter(|it| it.gave < visit.gave && !ctx.model.grows(name));
+    let first = rounds.map(|it| it.gave).fold(visit.gave, u64::min);
+    before().filter(|it| it.gave < first).any(|it| has_turned(it) == Some(true))
 }
 
 /// True if the lines now leave out a task or call for a new value of what it has approved.

@@ -318,10 +318,17 @@ fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
     earlier_call::replaced(ctx, read).into_iter().flatten().collect()
 }
 
-/// True for a variable that nobody guards and the file does not compute, if it chooses at or before a node.
+/// True for a variable that nobody guards and the file does not compute, if it chooses at or before a node in
+/// another way than through a guarded field.
 fn may_turn(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let definition = ctx.model.definition();
-    let choosers = ctx.model.made_of(name).into_iter().flat_map(|it| ctx.model.choosing_by(&it));
+    let is_guarded_field = |it: &String| {
+        ctx.model.field(it).is_some_and(|it| it.calculate.is_some()) && choices::is_guarded(ctx, it)
+    };
+    let made = ctx.model.made_of(name).into_iter().filter(|it| !is_guarded_field(it));
+    let choosers = made.flat_map(|it| ctx.model.choosing_by(&it));
+    // A script chooses only by way of its result.
+    let choosers = choosers.filter(|it| !rests::is_script(&ctx.element(*it).kind));
     definition.elements.iter().flat_map(model::results).all(|it| it != name)
         && !choices::is_guarded(ctx, name)
         && can_reach(definition, choosers.map(Point::In), None).contains(&Point::In(node))

@@ -22,7 +22,7 @@ pub(crate) use self::last_found::LastFound;
 use super::words::{EVERY, is_approval};
 use super::{
     Entry, LateChange, Point, called, calls, can_approve, choices, copies, derived, handed_in,
-    interrupted, locals, reused, skipped, times, waivers, way,
+    interrupted, levels, locals, reused, skipped, times, waivers, way,
 };
 use crate::approval::earlier_steps;
 use crate::back::{Spot, rules_of};
@@ -107,11 +107,8 @@ pub(crate) fn of_choice_among(
     counts: &dyn Fn(&Changed) -> bool,
 ) -> Vec<Arc<str>> {
     // Nobody knows whom a worker would name now.
-    let is_by_worker = people::has_resolver(rules_of(ctx, node))
-        || people::listener::may_name(ctx.model, node)
-        || ctx.model.asks_at(node).any(|it| ctx.model.has_bean_call(it));
-    let reads = ctx.model.asks_at(node).next().is_some() || ctx.model.collection_of(node).is_some();
-    if !reads && !is_by_worker {
+    let is_by_worker = people::are_named_by_worker(ctx.model, node);
+    if !people::may_vary(ctx.model, node) {
         return Vec::new();
     }
     let mut changed = changed(ctx.state(), branch, since, 0);
@@ -415,7 +412,8 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
 fn find_outdated(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let (state, spots) = (ctx.state(), way::current(ctx.model.definition(), ctx.state(), to));
     let mut found = derived::outdated(ctx, &spots);
-    for spot in spots {
+    let levels = Vec::from_iter(spots.iter().flat_map(|it| levels::before(ctx, *it)));
+    for spot in spots.into_iter().chain(levels) {
         let visit = spot.visit(state);
         let mut names: BTreeSet<Arc<str>> = of_visit(ctx, spot.branch, visit).into_iter().collect();
         if is_open_task(state, spot) {

@@ -228,6 +228,27 @@ pub(crate) fn why_not(
     )
 }
 
+/// The words besides `approve` and `reject` that a file means for the people of a node: not those of its deadlines.
+pub(crate) fn for_people(model: &Model, node: ElementIndex) -> Vec<&str> {
+    let rules = rules_at(model, node, &TaskOrigin::Flow);
+    let is_late = |word: &&str| {
+        rules
+            .deadlines
+            .iter()
+            .any(|it| matches!(&it.action, DeadlineAction::Line(late) if late == word))
+    };
+    let own = rules.words.iter().chain(&model.definition().policies.words).map(String::as_str);
+    let mut found = Vec::new();
+    for word in
+        own.chain(readers::words_in_lines(model, node).into_iter().filter(|it| !is_late(it)))
+    {
+        if ![APPROVE, REJECT, EVERY, ""].contains(&word) && !found.contains(&word) {
+            found.push(word);
+        }
+    }
+    found
+}
+
 /// The words in `words` of a node and of its process, and those of its deadlines.
 pub(super) fn are_listed(model: &Model, node: ElementIndex) -> impl Iterator<Item = &String> {
     let rules = rules_at(model, node, &TaskOrigin::Flow);

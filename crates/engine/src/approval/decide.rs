@@ -8,7 +8,7 @@ use bpmn::{Approval, ElementIndex, ElementKind, OnReject};
 use super::copies::copies_decided;
 use super::outdated_votes::{ask_again, note_what_is_seen};
 use super::vote;
-use super::{absent_holder, steps};
+use super::{absent_holder, lost_refusals, steps};
 use crate::account::weight::{self, Weight};
 use crate::account::{refusals, words};
 use crate::back;
@@ -79,15 +79,7 @@ pub(crate) fn check_decision(
 ) -> Result<(), Rejection> {
     let activity = ctx.state().activity(task).ok_or(Rejection::TaskNotOpen(task))?;
     let rules = rules_of(ctx.model, activity);
-    if vote::keeps_returns(rules) && decision == Some(RETURN) {
-        return Err(Rejection::OperationNotPossible {
-            operation: "complete_task",
-            reason: "`return` is no decision of this node; use return_task".to_owned(),
-        });
-    }
-    if let Some(word) = decision.filter(|_| !planted::has(planted::Lapse::AnyWord)) {
-        check_word(ctx, task, activity.element, word)?;
-    }
+    decision.map_or(Ok(()), |word| check_word(ctx, task, word))?;
     let is_wanted = is_wanted(&rules.opinion_for, decision);
     let is_given = opinion.is_some_and(|opinion| !opinion.trim().is_empty());
     if is_wanted && !is_given {
@@ -99,8 +91,9 @@ pub(crate) fn check_decision(
 
 /// Refuses a word that the node does not take. The words of lines are only taken if the word of
 /// this person would be the one that the lines read.
-fn check_word(ctx: &Ctx<'_>, id: LocalId, node: ElementIndex, word: &str) -> Result<(), Rejection> {
+pub(crate) fn check_word(ctx: &Ctx<'_>, id: LocalId, word: &str) -> Result<(), Rejection> {
     let (task, rules) = task_and_rules(ctx, id).ok_or(Rejection::TaskNotOpen(id))?;
+    let node = ctx.state().activities()[&id].element;
     let is_step = steps::step_of(ctx.state(), id).is_some();
     let reaches_lines = !is_step && (is_refusal(word) || vote::one_is_enough(rules, task));
     let is_lost = is_step && word != REJECT && is_refusal(word);
@@ -108,7 +101,11 @@ fn check_word(ctx: &Ctx<'_>, id: LocalId, node: ElementIndex, word: &str) -> Res
         && !words::is_yes(word)
         && !is_refusal(word)
         && readers::words_behind(ctx.model, node).contains(word);
-    let reason = if is_for_line {
+    let reason = if vote::keeps_returns(rules) && word == RETURN {
+        "`return` is no decision of this node; use return_task".to_owned()
+    } else if planted::has(planted::Lapse::AnyWord) {
+        return Ok(());
+    } else if is_for_line {
         format!("no line reads `{word}` from a temporary step; write `approve` or `reject`")
     } else if is_lost || !words::is_taken(ctx.model, node, word, reaches_lines) {
         words::why_not(ctx.model, node, word, reaches_lines)
@@ -184,7 +181,10 @@ pub(super) fn go_on(
     automatic: Option<Automatic>,
 ) {
     let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
-    if let Some(verdict) = vote::verdict(rules, task) {
+    if let Some(verdict) = vote::verdict(rules, task)
+        && (verdict.decision.as_deref().is_some_and(is_refusal)
+            || !lost_refusals::waits_for_veto(ctx, id))
+    {
         return conclude(ctx, id, verdict.decision, by, automatic);
     }
     for item in vote::unheard(rules, task) {

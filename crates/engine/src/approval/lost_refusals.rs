@@ -1,28 +1,44 @@
 //! A change voids votes, and when the engine goes back by itself, an open task ends with its votes. Silence does
-//! not overrule a refusal among them.
+//! not overrule a refusal among them, and neither does a colleague who is quicker.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+use bpmn::{Approval, ElementIndex};
 
 use super::{earlier_call, rules_of, vote};
 use crate::ctx::Ctx;
 use crate::element::repetition;
 use crate::event::{BackKind, UndoneBy};
-use crate::instance::{Instance, ItemState, Transition};
+use crate::instance::{Instance, ItemState, Task, Transition, WorkItem};
 use crate::key::LocalId;
+use crate::people::Opening;
 use crate::{REJECT, is_refusal};
 
 /// The people who have lost a refusal at the node of a task, and have no newer decision there. It does not matter
 /// who has their work items now.
 fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
-    let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
-    let is_again = state.account().asked_again().any(|it| it == open.element);
+    let state = ctx.state();
+    let mut objectors = objectors_at(ctx, state.activities()[&task].element, state.task(task));
+    let votes = state.votes_of(task);
+    objectors.retain(|person| votes.iter().all(|it| it.operator != *person));
+    objectors
+}
+
+/// The same at a node, whose task may not be open yet.
+pub(crate) fn objectors_at(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    open: Option<&Task>,
+) -> BTreeSet<String> {
+    let state = ctx.state();
+    let is_again = state.account().asked_again().any(|it| it == node);
     let is_of_round = |it: &&Transition| {
-        let is_here = state.task(task).is_some_and(|task| task.items.contains_key(&it.task));
+        let is_here = open.is_some_and(|task| task.items.contains_key(&it.task));
         is_here || (is_again && (is_undone_by_engine(it) || !refuses(it)))
     };
-    let own = state.decisions().iter().filter(|it| it.element == open.element).filter(is_of_round);
-    let earlier = earlier_call::decisions_at(ctx, open.element);
+    let own = state.decisions().iter().filter(|it| it.element == node).filter(is_of_round);
+    let earlier = earlier_call::decisions_at(ctx, node);
     let mut objectors = BTreeSet::new();
     for it in earlier.iter().chain(own).filter(|it| !is_retracted(it)) {
         match refuses(it) {
@@ -30,9 +46,71 @@ fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
             false => objectors.remove(&it.operator),
         };
     }
-    let votes = state.votes_of(task);
-    objectors.retain(|person| votes.iter().all(|it| it.operator != *person));
     objectors
+}
+
+/// Gives a task that is about to open to those who have lost a refusal there, if the rules still mean them. They hold
+/// the place that they could claim. Where one decision is enough, nobody else is asked.
+pub(super) fn hand_back(
+    ctx: &Ctx<'_>,
+    (branch, node): (LocalId, ElementIndex),
+    rules: &Approval,
+    mut draft: Task,
+) -> Task {
+    if repetition::is_run(ctx.state(), branch, node) {
+        return draft;
+    }
+    let (people, counts) = (objectors_at(ctx, node, None), vote::counting_part(rules, &draft));
+    for person in &people {
+        let may_claim = |(id, item): &(&LocalId, &Arc<WorkItem>)| {
+            let opening = Opening::of(node, &draft, **id);
+            opening.part == counts
+                && item.data.assignee.is_none()
+                && opening.check(ctx, person).is_ok()
+                && (is_candidate(ctx, item, person)
+                    || (draft.items.len() == 1 && is_of_unlisted_group(ctx, node, item)))
+        };
+        if let Some(id) = draft.items.iter().find(may_claim).map(|it| *it.0) {
+            draft.items.entry(id).and_modify(|it| {
+                Arc::make_mut(it).data.assignee = Some(person.clone());
+            });
+        }
+    }
+    let deciding = draft.units.iter().filter(|it| it.part == counts).flat_map(|it| &it.items);
+    let (own, others): (Vec<LocalId>, Vec<LocalId>) =
+        deciding.partition(|id| is_of_one_of(&draft.items[*id], &people));
+    if !own.is_empty() && vote::one_is_enough(rules, &draft) {
+        others.into_iter().for_each(|id| draft.remove(id));
+    }
+    draft
+}
+
+fn is_candidate(ctx: &Ctx<'_>, item: &WorkItem, person: &String) -> bool {
+    let groups = ctx.library.directory().groups_of(person).unwrap_or_default();
+    item.data.is_open_to_all()
+        || item.data.candidate_users.contains(person)
+        || item.data.candidate_groups.iter().any(|it| groups.contains(it))
+}
+
+/// True if the members of a group come with their tokens, and it is the same group whatever the values are.
+fn is_of_unlisted_group(ctx: &Ctx<'_>, node: ElementIndex, item: &WorkItem) -> bool {
+    let directory = ctx.library.directory();
+    let is_unlisted = |group: &String| directory.members_of_group(group).next().is_none();
+    item.data.candidate_groups.iter().any(is_unlisted) && !crate::people::may_vary(ctx.model, node)
+}
+
+fn is_of_one_of(item: &WorkItem, people: &BTreeSet<String>) -> bool {
+    [item.person(), item.meant_for()].into_iter().flatten().any(|it| people.contains(it))
+}
+
+/// True if a vote can't pass yet, because somebody whose veto is lost has not answered.
+pub(super) fn waits_for_veto(ctx: &Ctx<'_>, id: LocalId) -> bool {
+    let Some((task, rules)) = super::decide::task_and_rules(ctx, id) else { return false };
+    let mut silent = vote::silent_vetoes(rules, task).peekable();
+    silent.peek().is_some() && {
+        let people = objectors(ctx, id);
+        silent.any(|it| is_of_one_of(it, &people))
+    }
 }
 
 /// True if the last word in the place of a work item is a refusal: whoever had it, and in whatever

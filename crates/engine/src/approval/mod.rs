@@ -36,7 +36,7 @@ pub(crate) use approvers::{add_approver, remove_approver};
 pub(crate) use comments::{comment, drop_draft, mark_read, save_draft};
 pub(crate) use copies::{copies_at, copies_at_end, copies_decided, read_copy, send_copy};
 pub(crate) use decide::{
-    ReturnVote, check_decision, conclude, decide, if_silence_approves, is_plain, leave,
+    ReturnVote, check_decision, check_word, conclude, decide, if_silence_approves, is_plain, leave,
     pass_open_items, return_vote, rules_at, rules_of, take_turns,
 };
 pub(crate) use delegation::{check_owner, delegate, resolve, transfer};

@@ -8,7 +8,7 @@ use bpmn::{Approval, ElementIndex};
 use super::absent_holder::{keep_place, offer_again, pass_on, tell_if_nobody_can};
 use super::decide::{change_item, go_on, leave};
 use super::outdated_votes::{note_what_is_seen, what_changed};
-use super::{added_before, is_approval, substitutes, vote};
+use super::{added_before, is_approval, lost_refusals, substitutes, vote};
 use crate::account::{debts, rests};
 use crate::ctx::Ctx;
 use crate::event::{
@@ -61,7 +61,8 @@ pub(crate) fn open(
                 specs = found.units;
                 let named = match found.automatic {
                     Some(_) if specs.is_empty() => Ok(nobody()),
-                    _ => drafted(ctx, element, rules, data, &specs),
+                    _ => drafted(ctx, element, rules, data, &specs)
+                        .map(|it| lost_refusals::hand_back(ctx, (branch, element), rules, it)),
                 };
                 named.and_then(|it| Ok((with_added(ctx, element, it, &added, data)?, Vec::new())))
             }

@@ -13,6 +13,7 @@ use crate::event::{Automatic, Event, ItemChange, TaskEvent};
 use crate::instance::{Carried, ItemState, Measure, WorkItem};
 use crate::key::LocalId;
 use crate::people;
+use crate::time::deadline;
 
 /// Stores the guarded variables as they were when a work item was decided.
 pub(super) fn note_what_is_seen(ctx: &mut Ctx<'_>, branch: LocalId, item: LocalId) {
@@ -48,6 +49,7 @@ pub(crate) fn ask_all_again(ctx: &mut Ctx<'_>) {
         if ask_again(ctx, task) {
             take_turns(ctx, task);
         }
+        deadline::restart_outdated(ctx, task);
     }
 }
 

@@ -243,17 +243,27 @@ fn is_vetoed(rules: &Approval, task: &Task) -> bool {
     })
 }
 
+/// The pending work items whose reject would decide the task at once.
+pub(crate) fn silent_vetoes<'t>(
+    rules: &'t Approval,
+    task: &'t Task,
+) -> impl Iterator<Item = &'t WorkItem> {
+    task.units.iter().flat_map(move |unit| {
+        let items = pending(task, unit).map(|id| task.items[&id].as_ref());
+        items.filter(move |item| is_veto(rules, unit, item))
+    })
+}
+
 /// True if a reject of this work item decides the task at once: it was made for a person with a veto, or
-/// such a person has it now.
+/// such a person has it now. `everybody` does not mean assistants.
 fn is_veto(rules: &Approval, unit: &ItemUnit, item: &WorkItem) -> bool {
     let person = match &item.state {
         ItemState::Decided { by, .. } => Some(by.as_str()),
         _ => item.owner(),
     };
-    unit.part != VotePart::Assist
-        && (item.has_veto
-            || rules.veto == Veto::Everybody
-            || person.is_some_and(|it| has_veto(rules, it)))
+    item.has_veto
+        || person.is_some_and(|it| has_veto(rules, it))
+        || (rules.veto == Veto::Everybody && unit.part != VotePart::Assist)
 }
 
 /// True for a person with a veto by the rules of a node.

@@ -241,7 +241,10 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
         && !matches!(branch.at, Place::Arrived(..) | Place::Merged(_) | Place::Away)
         && to.index + 1 < branch.path.len()
         && branch.path.last().is_some_and(is_open)
-        && !branch.path[to.index + 1..].iter().any(|it| merge::lets_first_pass(ctx, it.element))
+        && !branch.path[to.index + 1..].iter().any(|it| {
+            let is_next_level = it.element == to.visit(ctx.state()).element && it.done.is_some();
+            is_next_level || merge::lets_first_pass(ctx, it.element)
+        })
         && !undo::undoes(ctx, to)
         && account::reused::naming_people(ctx, to.branch, to.visit(ctx.state())).is_none()
         && event_branches::lost_say(ctx, to).is_none()

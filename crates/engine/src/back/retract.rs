@@ -250,7 +250,7 @@ fn carry_out(
     let visits = undone.iter().map(|it| it.visit(ctx.state()));
     let flags = match plan {
         Some(_) => take_back_results::own_counts(ctx, visit),
-        None => take_back_results::flags(ctx, visits, element),
+        None => take_back_results::flags(ctx, visits, (BackKind::Retract, element)),
     };
     let went = WentBack {
         kind: BackKind::Retract,

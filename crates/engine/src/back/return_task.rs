@@ -312,7 +312,8 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     let flags = match plan {
         Some(_) => take_back_results::own_counts(ctx, back.to.spot.visit(ctx.state())),
         None => {
-            take_back_results::flags(ctx, undone.map(|it| it.visit(ctx.state())), back.to.element)
+            let undone = undone.map(|it| it.visit(ctx.state()));
+            take_back_results::flags(ctx, undone, (BackKind::Return, back.to.element))
         }
     };
     if let Some(item) = back.item {

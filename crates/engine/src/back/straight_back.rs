@@ -76,7 +76,9 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
         let results = match ctx.state().account().went_back_by_itself() {
             true => take_back_results::of(ctx, between.map(|it| it.1), &[]),
-            false => take_back_results::flags(ctx, between.map(|it| it.1), element),
+            false => {
+                take_back_results::flags(ctx, between.map(|it| it.1), (BackKind::Return, element))
+            }
         };
         results.give(ctx, &[]);
         return false;

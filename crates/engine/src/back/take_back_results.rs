@@ -2,6 +2,7 @@
 //! flag or a count of the first round would decide the second.
 
 mod counts;
+mod rewind;
 mod spared;
 
 use std::collections::BTreeMap;
@@ -15,7 +16,8 @@ use super::straight_back;
 use crate::account::{Point, calls, can_approve, can_reach, choices, rests, reused};
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{Change, DECISION, Holder, Instance, Visit, is_digest};
+use crate::event::BackKind;
+use crate::instance::{Change, DECISION, Holder, Instance, Occasion, Visit, is_digest, kept};
 use crate::model;
 
 pub(super) use spared::skips_itself;
@@ -37,6 +39,7 @@ pub(super) fn of<'v>(
     values.extend(before_reuse(ctx, &undone));
     values.retain(|(_, name), _| !causes.iter().any(|it| **it == **name) || ctx.model.grows(name));
     values.extend(counts::without(ctx, &undone));
+    values.extend(rewind::levels(ctx, &undone));
     // An object also holds what others have entered.
     given_back_with(ctx, values, |name, before| {
         !matches!(before, Some(Value::Context(_))) && ctx.model.grows(name)
@@ -44,11 +47,11 @@ pub(super) fn of<'v>(
 }
 
 /// The same when a person goes back to a node. Then results stay, but for the flags, the counts of approvals,
-/// what would spare that node, and what was set for a later stage.
+/// what would spare that node, and what was set for a later stage. A loop goes back as a whole.
 pub(super) fn flags<'v>(
     ctx: &'v Ctx<'_>,
     undone: impl Iterator<Item = &'v Visit>,
-    to: ElementIndex,
+    (kind, to): (BackKind, ElementIndex),
 ) -> GivenBack {
     let undone = straight_back::with_kept_ways(ctx.state(), undone);
     let mut values = before(ctx, &undone);
@@ -56,7 +59,9 @@ pub(super) fn flags<'v>(
     values.extend(before_flags(ctx, &undone, to));
     values.extend(before_reuse(ctx, &undone));
     values.extend(counts::without(ctx, &undone));
-    given_back(ctx, values)
+    let rewound = rewind::of(ctx, &undone, kind == BackKind::Retract);
+    values.extend(rewound.clone());
+    given_back_with(ctx, values, |name, _| rewound.keys().any(|it| &*it.1 == name))
 }
 
 /// The same for the move of an administrator. That keeps all but what was set for a later stage.
@@ -132,16 +137,40 @@ fn before_reuse(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
 
 /// The values from before these visits, of their results that nobody else has changed since.
 fn before(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
-    let (mut values, since) = (Earlier::new(), undone.iter().map(|it| it.gave).min());
-    for (at, change) in ctx.state().account().changes_at(since.unwrap_or(u64::MAX)) {
+    before_writes(ctx, undone, |visit, change, name| has_written(ctx, visit, change, name))
+}
+
+/// The same for what counts as their writes. A change that the engine has taken back since is none.
+fn before_writes(
+    ctx: &Ctx<'_>,
+    undone: &[&Visit],
+    is_own: impl Fn(&Visit, (u64, &Change), &str) -> bool,
+) -> Earlier {
+    let (state, since) = (ctx.state(), undone.iter().map(|it| it.gave).min());
+    // For a variable that others have changed: what it was before, and whether their last change took one back.
+    let (mut values, mut left) = (Earlier::new(), BTreeMap::new());
+    let settle = |values: &mut Earlier, variable, other: (_, bool), now: Option<&Value>| {
+        if other != (now.map(kept), true) {
+            values.remove(&variable);
+        }
+    };
+    for (at, change) in state.account().changes_at(since.unwrap_or(u64::MAX)) {
         for (name, before) in &change.before {
             let variable = (change.holder, name.clone());
-            if undone.iter().any(|it| has_written(ctx, it, (at, change), name)) {
-                values.entry(variable).or_insert_with(|| before.clone());
-            } else {
-                values.remove(&variable);
+            if !undone.iter().any(|it| is_own(it, (at, change), name)) {
+                let other = left.entry(variable).or_insert_with(|| (before.clone(), false));
+                other.1 = change.occasion == Occasion::Undo;
+                continue;
             }
+            if let Some(other) = left.remove(&variable) {
+                settle(&mut values, variable.clone(), other, before.as_ref());
+            }
+            values.entry(variable).or_insert_with(|| before.clone());
         }
+    }
+    for (variable, other) in left {
+        let now = state.held_by(variable.0).and_then(|it| it.get(&variable.1));
+        settle(&mut values, variable, other, now);
     }
     values.retain(|(holder, name), _| !was_set_beside(ctx, undone, *holder, name));
     values

@@ -172,7 +172,7 @@ pub(crate) fn watchers(state: &Instance, host: LocalId) -> impl Iterator<Item = 
     activities.filter(move |activity: &&Activity| activity.state.host() == Some(host))
 }
 
-fn ids_of_watchers(state: &Instance, host: LocalId) -> Vec<LocalId> {
+pub(crate) fn ids_of_watchers(state: &Instance, host: LocalId) -> Vec<LocalId> {
     let activities = state.activities().having(Measure::Watchers);
     activities.filter(|(_, it)| it.state.host() == Some(host)).map(|(id, _)| *id).collect()
 }

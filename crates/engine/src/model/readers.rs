@@ -33,7 +33,7 @@ pub(crate) struct Reader {
     nodes: Option<BTreeSet<String>>,
     /// The variables that it reads and that are computed from decisions.
     pub(crate) computed: Vec<Arc<str>>,
-    /// The texts that are written in it.
+    /// The texts with which it compares decisions and those variables.
     texts: Vec<String>,
 }
 
@@ -90,6 +90,9 @@ fn of(model: &Model, limits: &Limits, all: Vec<Chooser<'_>>, sources: [&str; 2])
     let readers = all.into_iter().filter_map(|it| {
         let (program, names) = (model.program(it.expression), || model.read_by(it.expression));
         let computed: Vec<_> = names().filter(|it| computed.contains(*it)).cloned().collect();
+        let is_meant =
+            |name: &str| sources.contains(&name) || computed.iter().any(|it| **it == *name);
+        let texts = program.texts_compared_with(is_meant).into_iter().map(str::to_owned).collect();
         (names().any(is_source) || !computed.is_empty()).then(|| Reader {
             at: if it.at_exit { Point::Out(it.element) } else { Point::In(it.element) },
             role: it.role,
@@ -98,7 +101,7 @@ fn of(model: &Model, limits: &Limits, all: Vec<Chooser<'_>>, sources: [&str; 2])
             can_tell: can_tell(program, limits),
             nodes: program.entries_of(DECISIONS),
             computed,
-            texts: program.texts().map(str::to_owned).collect(),
+            texts,
         })
     });
     let mut readers: Vec<Reader> = readers.collect();
@@ -187,11 +190,21 @@ pub(crate) fn may_read_at(
     search(model, node, tokens, |it, token| counts(it.at) && can_read(model, node, it, token))
 }
 
-/// The texts in the expressions that can read the decision of a node.
+/// The texts with which expressions can compare the decision of a node, or what is computed from it.
 pub(crate) fn words_behind(model: &Model, node: ElementIndex) -> BTreeSet<&str> {
+    words_of_readers(model, node, true)
+}
+
+/// Those of the expressions that read the decision itself.
+pub(crate) fn words_in_lines(model: &Model, node: ElementIndex) -> BTreeSet<&str> {
+    words_of_readers(model, node, false)
+}
+
+fn words_of_readers(model: &Model, node: ElementIndex, with_computed: bool) -> BTreeSet<&str> {
     let (mut words, source) = (BTreeSet::new(), model.definition.element(node));
     search(model, node, vec![Carrier::behind(node)], |it, token| {
-        if it.reads(source, token.is_last) || (token.is_computed && !it.computed.is_empty()) {
+        let is_fed = with_computed && token.is_computed && !it.computed.is_empty();
+        if it.reads(source, token.is_last) || is_fed {
             words.extend(it.texts.iter().map(String::as_str));
         }
         false
@@ -265,7 +278,7 @@ impl Model {
         all.filter(move |it| matches!(&it.role, Role::Computes(Some(made)) if **made == *name))
     }
 
-    /// True if this text is written in an expression that reads a decision.
+    /// True if an expression compares a decision with this text.
     pub(crate) fn compares_with(&self, word: &str) -> bool {
         self.readers.iter().any(|it| it.texts.iter().any(|it| it == word))
     }

@@ -36,9 +36,10 @@ use crate::approval::{self, vote};
 use crate::ctx::Ctx;
 use crate::data::form::lacks_fields;
 use crate::directory::Directory;
-use crate::event::{Automatic, IncidentCode, TaskData, VotePart};
+use crate::event::{Automatic, IncidentCode, TaskData, TaskOrigin, VotePart};
 use crate::instance::Task;
 use crate::key::LocalId;
+use crate::model::Model;
 use crate::rejection::Rejection;
 
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
@@ -124,6 +125,13 @@ impl Desk<'_, '_> {
     /// True if no rule may approve in the place of a person.
     fn needs_person(&self) -> bool {
         self.needs_signature() || self.must_open()
+    }
+
+    /// True if the engine has undone a refusal at the node by itself, its person has not answered since, and no
+    /// value has a say in who is asked there.
+    fn has_lost_refusal(&self) -> bool {
+        !approval::lost_refusals::objectors_at(self.ctx, self.element, None).is_empty()
+            && !may_vary(self.ctx.model, self.element)
     }
 
     /// True if an approval of the node needs a signature.
@@ -270,4 +278,18 @@ fn outcome(rules: &Approval, units: &[UnitSpec]) -> Option<Outright> {
         decision: Some(APPROVE.to_owned()),
         by: standing.person().map(str::to_owned),
     })
+}
+
+/// True if a resolver, a listener or a bean may name the people of a node.
+pub(crate) fn are_named_by_worker(model: &Model, node: ElementIndex) -> bool {
+    has_resolver(crate::approval::rules_at(model, node, &TaskOrigin::Flow))
+        || listener::may_name(model, node)
+        || model.asks_at(node).any(|it| model.has_bean_call(it))
+}
+
+/// True if other values may give a node other people.
+pub(crate) fn may_vary(model: &Model, node: ElementIndex) -> bool {
+    model.asks_at(node).next().is_some()
+        || model.collection_of(node).is_some()
+        || are_named_by_worker(model, node)
 }

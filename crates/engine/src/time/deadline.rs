@@ -4,7 +4,7 @@
 use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
 use crate::account::weight::{self, Weight};
-use crate::account::{objections, words};
+use crate::account::{objections, rests, words};
 use crate::approval::{lost_refusals, vote};
 use crate::ctx::{Automatism, Ctx};
 use crate::data::evaluate::name;
@@ -12,7 +12,8 @@ use crate::data::{clock, form};
 use crate::event::{
     AssignedHow, Automatic, IncidentCode, ItemChange, ItemChanged, Purpose, TimerArmed, TimerFired,
 };
-use crate::instance::WorkItem;
+use crate::flow::region;
+use crate::instance::{ActivityState, WorkItem};
 use crate::key::LocalId;
 use crate::people::{self, Opening, Seat};
 use crate::time::schedule::Schedule;
@@ -38,6 +39,32 @@ pub(crate) fn arm(
     });
     for (purpose, due) in deadlines.chain(timeouts).collect::<Vec<_>>() {
         arm_one(ctx, task, branch, element, purpose, due);
+    }
+}
+
+/// Starts the deadlines that approve a task anew if a guarded value has changed since they began. Silence speaks only
+/// for what people have had the whole time to look at.
+pub(crate) fn restart_outdated(ctx: &mut Ctx<'_>, task: LocalId) {
+    let Some(open) = ctx.state().activity(task) else { return };
+    let (branch, element, rules) = (open.branch, open.element, approval::rules_of(ctx.model, open));
+    for id in region::ids_of_watchers(ctx.state(), task) {
+        let watcher = &ctx.state().activities()[&id];
+        let ActivityState::Timer(timer) = &watcher.state else { continue };
+        let Purpose::Deadline(index) = timer.purpose else { continue };
+        let Some(deadline) = rules.deadlines.get(index as usize) else { continue };
+        let approves = match &deadline.action {
+            DeadlineAction::Line(word) => {
+                !is_refusal(word) && weight::of(ctx, element, word) < Weight::Asks
+            }
+            action => *action == DeadlineAction::Pass,
+        };
+        if approves
+            && !rests::of_vote(ctx, branch, element, watcher.revision).is_empty()
+            && let Some(later) = due(ctx, branch, deadline).ok().filter(|it| it.due > timer.due)
+        {
+            region::cancel_activity(ctx, id);
+            arm_one(ctx, task, branch, element, Purpose::Deadline(index), Ok(later));
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 //! No rule is stated here. Each action is tried on a copy with the checks of its own command, so
 //! the list can't disagree with them. No token moves on, and nobody is called.
 
-use crate::account::words;
+use crate::account::{self, words};
 use crate::approval::{self, vote::VOICES_MAX};
 use crate::back::returnable_with;
 use crate::command::{
@@ -80,6 +80,16 @@ pub fn demands<'m>(
     let is_said = signed.iter().any(|it| it == APPROVE || it == words::EVERY);
     signed.extend((words::signs_approvals(rules) && !is_said).then(|| APPROVE.to_owned()));
     Some((&rules.opinion_for, signed))
+}
+
+/// The words besides `approve` and `reject` that an open task takes, and that its file names for its people.
+#[must_use]
+pub fn other_words(model: &Model, instance: &Instance, task: LocalId) -> Vec<String> {
+    let named = instance.activity(task).map(|it| words::for_people(model, it.element));
+    account::reading(model, instance, |ctx| {
+        let is_taken = |word: &&str| approval::check_word(ctx, task, word).is_ok();
+        named.into_iter().flatten().filter(is_taken).map(str::to_owned).collect()
+    })
 }
 
 /// False for a refusal that the person can overcome by what they enter.

@@ -486,8 +486,12 @@ fn work_items(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
             wrong.push(format!("task {id} waits for nobody"));
         }
         let rules = approval::rules_of(model, activity);
-        if let Some(verdict) = approval::verdict(rules, task) {
-            let word = verdict.decision.as_deref().unwrap_or(crate::APPROVE);
+        // The veto that the vote waits for was lost here, or in an earlier instance of this call.
+        let may_wait = (state.account().has_refusal() || state.parent().is_some())
+            && approval::vote::silent_vetoes(rules, task).next().is_some();
+        let verdict = approval::verdict(rules, task);
+        let word = verdict.as_ref().map(|it| it.decision.as_deref().unwrap_or(crate::APPROVE));
+        if let Some(word) = word.filter(|it| crate::is_refusal(it) || !may_wait) {
             wrong.push(format!("task {id} is open, but its votes decide it as `{word}`"));
         }
         let turns = approval::turns(rules, task);

@@ -295,3 +295,19 @@ fn several_changes_count_together_however_deep_the_call() {
         assert_eq!(family.members[16].nodes(), [if is_paid { "pay" } else { "b" }]);
     }
 }
+
+#[test]
+fn a_lower_source_of_what_it_guards_frees_a_request_of_a_refusal() {
+    let text = format!(
+        "{}\nstart s -> m\nuser m who=max +guarded=total -> x\nxor x -> v [= total > 1000], pay default
+        user v who=cfo +guarded=total -> y\nxor y -> n [= decision = \"reject\"], pay default
+        user n assignee=ines -> x\njob pay pays=true -> e\nend e",
+        form("")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller(
+        "start by=ines $amount=5000; complete m user=max; complete v user=cfo decision=reject",
+    );
+    family.caller("complete n user=ines $amount=5; complete m user=max");
+    assert_eq!(family.state(), "pay");
+}

@@ -425,3 +425,17 @@ fn a_large_value_leaves_out_a_node_that_has_rejected_only_if_nothing_else_could(
         );
     }
 }
+
+#[test]
+fn a_value_that_only_a_script_reads_has_left_nobody_out() {
+    let text = format!(
+        "start s -> k\n{}\nuser m who=mia +guarded=risk -> l
+        user l who=law +guarded=risk +autoSkip==risk<2 -> b\nuser b who=fin +guarded=risk -> pay\n{PAY}",
+        crate::guarded_results::script("k", "gross", "amount * 2", "m")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $amount=100 $risk=2; complete m user=mia");
+    family.caller("complete l user=law $amount=80; complete b user=fin $risk=1");
+    family.caller("complete m user=mia; complete b user=fin");
+    assert_eq!(family.state(), "pay");
+}

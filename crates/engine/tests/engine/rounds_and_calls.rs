@@ -464,3 +464,33 @@ fn no_item_is_raised_past_the_guard_of_a_total_that_was_left_out() {
         says(&after(&process, &format!("start $items=[1]; complete b user=bob {change}")), wanted);
     }
 }
+
+#[test]
+fn silence_speaks_only_for_a_value_that_was_there_the_whole_time() {
+    let process = format!(
+        "start s -> f\nand f -> a, b\nuser a who=cfo +guarded=amount deadline=PT1H/pass -> j
+        user b assignee=bob -> j\nand j -> pay\n{PAY}"
+    );
+    for (change, at_first) in [("$amount=90000", "a, j"), ("$note=1", "pay")] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller(&format!("wait 3599000; complete b user=bob {change}; wait 3599000"));
+        assert_eq!(family.state(), at_first);
+        family.caller("wait 1000");
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+#[test]
+fn a_first_value_reaches_the_guard_that_a_flag_had_left_out() {
+    let by_skip = "start s -> a\nuser a who=sam +guarded=country +autoSkip==~not(abroad) -> b";
+    let by_lines =
+        "start s -> x\nxor x -> a [= abroad], b default\nuser a who=sam +guarded=country -> b";
+    for first in [by_skip, by_lines] {
+        for (sent, wanted) in [("$abroad=true $country=X", "a"), ("$country=X", "pay")] {
+            let mut family =
+                Family::of(&format!("{first}\nuser b assignee=bob -> pay\n{PAY}"), IDLE);
+            family.caller(&format!("start by=ines $abroad=false; complete b user=bob {sent}"));
+            assert_eq!(family.state(), wanted, "{first}");
+        }
+    }
+}

@@ -1,10 +1,10 @@
 //! A drawn loop can pay in instalments, and add each to a total. What is entered for the next round does not correct
 //! a round whose work has gone out.
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, Expression};
 
 use crate::account::{
-    Point, can_reach, choices, elsewhere, has_effect, pays, still_to_come, tokens,
+    Point, can_reach, choices, elsewhere, has_effect, pays, rests, still_to_come, tokens,
 };
 use crate::back::Spot;
 use crate::ctx::Ctx;
@@ -35,6 +35,29 @@ pub(super) fn is_for_later_round(ctx: &Ctx<'_>, spot: Spot, name: &str, since: u
     };
     first.is_some_and(|(at, _)| began <= at && comes_again(at))
         && ctx.model.made_of(name).iter().any(|it| ctx.model.builds_on(it))
+}
+
+/// True if a variable is the index of a loop around a visit, and nothing but the scripts on the way has ever
+/// changed it, or what is made of it.
+pub(super) fn is_counted_on(ctx: &Ctx<'_>, reader: &Visit, name: &str) -> bool {
+    let (state, model, steps) = (ctx.state(), ctx.model, ctx.model.building_on(name));
+    let leads =
+        |from, to| can_reach(model.definition(), [Point::Out(from)], None).contains(&Point::In(to));
+    let is_index = |(at, by): &(ElementIndex, &Expression)| {
+        model.read_by(by).all(|it| &**it == name)
+            && leads(*at, reader.element)
+            && leads(reader.element, *at)
+    };
+    if steps.is_empty() || !steps.iter().all(is_index) || choices::is_guarded(ctx, name) {
+        return false;
+    }
+    let (mut scripts, made) = (state.visits_that_stand(), model.made_of(name));
+    scripts.retain(|it| rests::is_script(&ctx.element(it.1.element).kind));
+    let mut changes = state.account().changes_at(0);
+    changes.all(|(at, change)| {
+        change.before.iter().all(|it| !made.contains(&*it.0))
+            || scripts.iter().any(|it| (it.1.gave..it.1.left).contains(&at))
+    })
 }
 
 /// True for a visit in a sequence of runs, if its run has paid behind it and a later run has passed its element too.

@@ -14,7 +14,7 @@ use crate::approval::verdict;
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate::DECISIONS;
+use crate::data::evaluate::{self, DECISIONS};
 use crate::instance::DECISION;
 use crate::model::Role;
 use crate::model::readers::Reader;
@@ -111,7 +111,9 @@ pub(super) fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) 
                 Role::Again if runs_again && (is_fed || it.tells(node, is_last)) => {
                     return Read::At(*spot);
                 }
-                Role::Choice if is_fed || it.tells(node, is_last) => return Read::At(*spot),
+                Role::Choice if is_fed || differs(ctx, *spot, entry, it, is_last) => {
+                    return Read::At(*spot);
+                }
                 _ => {}
             }
         }
@@ -135,6 +137,18 @@ pub(super) fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) 
         }
     }
     Read::Not { is_computed: !trail.is_empty() }
+}
+
+/// True if an expression that is no line gives something else for a refusal than for an approval in its place.
+fn differs(ctx: &Ctx<'_>, spot: Spot, entry: &Entry, reader: &Reader, is_last: bool) -> bool {
+    let node = ctx.element(entry.element);
+    let with = |said: &Variables| evaluate::value_with(ctx, spot.branch, &reader.expression, said);
+    let reads_others = reader.reads(node, false) && !reader.names_only(node);
+    reader.tells(node, is_last)
+        && (reads_others || {
+            let [refused, approved] = results(ctx, entry, reader, is_last).map(|it| with(&it).ok());
+            refused.is_none() || refused != approved
+        })
 }
 
 /// True if a step behind a refusal, on the same way, has set its results here. They may be what the variables had.

@@ -81,6 +81,9 @@ pub struct TrialWork {
     pub reason_required: bool,
     /// The rule of its task, and the votes so far.
     pub voting: Option<Voting>,
+    /// The words that it takes besides `approve` and `reject`.
+    #[serde(default)]
+    pub other_words: Vec<String>,
 }
 
 /// A node that waits for a result.
@@ -197,6 +200,7 @@ impl Walk<'_> {
             return_targets: back.allowed,
             reason_required: back.reason_required,
             voting: voting(model, &self.state, task),
+            other_words: crate::other_words(model, &self.state, task),
         })
     }
 

@@ -1,0 +1,149 @@
+//! A chain of approvers may be drawn as a loop: behind each yes, a count, a list that shrinks or a worker chooses the
+//! people of the next round. Then a round is a level. It does not replace the approval before it, and what has chosen
+//! it goes back with it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind};
+
+use super::{Point, called, calls, can_reach, choices, way};
+use crate::back::{Spot, rules_of};
+use crate::ctx::Ctx;
+use crate::instance::Visit;
+use crate::is_yes;
+use crate::key::Key;
+
+/// True if a step has changed a variable to choose the next level behind some of these visits: their people, or, behind
+/// a guard in a request to which nobody has said no, the lines of the loop.
+pub(crate) fn is_chosen_by(ctx: &Ctx<'_>, way: &[&Visit], step: &Visit, name: &str) -> bool {
+    let mut decided =
+        Vec::from_iter(way.iter().filter(|it| it.gave <= step.gave && is_decided(it)));
+    decided.sort_by_key(|it| it.gave);
+    let is_by_lines = |node: ElementIndex| {
+        let mut standing = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+        !rules_of(ctx, node).guarded.is_empty()
+            && ctx.model.builds_on(name)
+            && standing.all(|it| it.gave > step.gave || has_said_yes(ctx, it))
+    };
+    let mut agreed = decided.into_iter().rev().take_while(|it| has_said_yes(ctx, it));
+    // What a called process counts itself may be its rounds or its payments.
+    agreed.any(|it| {
+        (it.gave < step.gave || it.called.is_empty())
+            && (chooses_people(ctx, it.element, name) || is_by_lines(it.element))
+            && leads_to(ctx, step, it.element)
+    })
+}
+
+/// The levels before a visit that counts. A loop over items has none.
+pub(super) fn before(ctx: &Ctx<'_>, spot: Spot) -> Vec<Spot> {
+    let (state, newest) = (ctx.state(), spot.visit(ctx.state()));
+    if newest.number < 2 || !is_decided(newest) {
+        return Vec::new();
+    }
+    let way = state.way().into_iter().filter(|it| !state.is_of_another_run(it.0, spot.branch));
+    let mut way = Vec::from_iter(way.map(|(branch, index)| Spot { branch, index }));
+    way.retain(|it| {
+        it.visit(state).gave < newest.gave && leads_to(ctx, it.visit(state), newest.element)
+    });
+    way.sort_by_key(|it| it.visit(state).gave);
+    let (mut found, mut round) = (Vec::new(), Vec::new());
+    let mut people = Vec::from_iter(newest.done.iter().flat_map(|it| &it.handlers));
+    // True from a step that chooses the next level back to the yes that it follows.
+    let mut is_chosen = false;
+    for (earlier, visit) in way.into_iter().rev().map(|it| (it, it.visit(state))) {
+        is_chosen |= results(ctx, visit).iter().any(|name| {
+            (is_job(ctx, visit) || ctx.model.grows(name))
+                && chooses_people(ctx, newest.element, name)
+        });
+        let (is_level, is_yes) = (visit.element == newest.element, has_said_yes(ctx, visit));
+        let own = Vec::from_iter(visit.done.iter().flat_map(|it| &it.handlers));
+        let comes_again = is_level && !own.is_empty() && own.iter().all(|it| people.contains(it));
+        // Behind a no, or once the same people are asked for the second time, the chain has begun anew.
+        if pays(ctx, visit) || (is_chosen && (!is_yes || comes_again)) {
+            break;
+        }
+        round.push(visit);
+        if !is_yes {
+            // What came behind it is a correction.
+            round.clear();
+        } else if is_chosen && is_level && is_decided(visit) {
+            if has_own_item(ctx, &std::mem::take(&mut round), newest.element) {
+                break;
+            }
+            found.push(earlier);
+            people.extend(own);
+            is_chosen = false;
+        }
+    }
+    found
+}
+
+/// True if a round is about its own value of what a node guards, as with one invoice after the other. A worker or a
+/// count has chosen that value, a total has added it up, or a person has entered it for further work.
+pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) -> bool {
+    let model = ctx.model;
+    let others =
+        round.iter().filter(|it| it.element != node && (is_decided(it) || is_job(ctx, it)));
+    let has_work = BTreeSet::from_iter(others.clone().map(|it| it.element)).len() > 1;
+    let mut names = BTreeSet::new();
+    for visit in others.filter(|it| has_work || is_job(ctx, it)) {
+        names.extend(changed_at(ctx, visit).map(ToString::to_string));
+    }
+    for count in round.iter().flat_map(|it| results(ctx, it)).filter(|it| model.grows(it)) {
+        let added = model.building_on(&count).into_iter().flat_map(|it| model.read_by(it.1));
+        names.extend(added.map(ToString::to_string).chain(model.made_of(&count)));
+    }
+    names.iter().any(|it| choices::concerns(ctx, node, it, false))
+}
+
+/// The variables that the file or a worker has changed at a visit.
+pub(crate) fn results(ctx: &Ctx<'_>, visit: &Visit) -> Vec<Arc<str>> {
+    let is_result = |name: &Arc<str>| {
+        is_job(ctx, visit) || calls::computes(ctx, ctx.model, visit.element, name)
+    };
+    changed_at(ctx, visit).cloned().filter(is_result).collect()
+}
+
+/// The variables that have changed with the votes of a visit, or on its way out.
+fn changed_at<'c>(ctx: &'c Ctx<'_>, visit: &'c Visit) -> impl Iterator<Item = &'c Arc<str>> {
+    let first = visit.decided.iter().map(|it| it.revision).fold(visit.gave, u64::min);
+    let changes = ctx.state().account().changes_at(first).take_while(|it| it.0 < visit.left);
+    changes.flat_map(|it| &it.1.before).map(|it| &it.0)
+}
+
+/// True for a visit of a step that a worker may answer.
+pub(crate) fn is_job(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let kind = &ctx.element(visit.element).kind;
+    matches!(kind, ElementKind::ServiceTask(_)) && way::goes_out(kind)
+}
+
+pub(crate) fn pays(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    way::pays(ctx.element(visit.element))
+        || (!visit.called.is_empty() && calls::sends(ctx, visit.element))
+}
+
+fn leads_to(ctx: &Ctx<'_>, from: &Visit, node: ElementIndex) -> bool {
+    can_reach(ctx.model.definition(), [Point::Out(from.element)], None).contains(&Point::In(node))
+}
+
+pub(crate) fn is_decided(visit: &Visit) -> bool {
+    visit.done.is_some() || !visit.called.is_empty()
+}
+
+fn has_said_yes(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let is_rejected = |it: &Key| called::inside(ctx, *it, called::is_rejected);
+    visit.done.iter().all(|it| it.decision.as_deref().is_none_or(is_yes))
+        && visit.called.iter().all(|it| is_rejected(it) == Some(false))
+}
+
+/// True if a variable, or what the file makes of it, chooses the people of a task, or is read by a called process.
+fn chooses_people(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let (model, made) = (ctx.model, ctx.model.made_of(name));
+    match ctx.element(node).kind {
+        ElementKind::CallActivity(_) => {
+            made.iter().any(|it| calls::is_named_by_called(ctx, node, it))
+        }
+        _ => model.asks_at(node).flat_map(|it| model.read_by(it)).any(|it| made.contains(&**it)),
+    }
+}

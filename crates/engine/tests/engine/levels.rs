@@ -1,0 +1,191 @@
+//! A chain of approvers that is drawn as a loop passes no level.
+
+use crate::derived_values::IDLE;
+use crate::guarded_results::{script, value};
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const CALL: &str = "<callActivity id='c'><extensionElements><zeebe:calledElement processId='child'/>\
+    </extensionElements></callActivity>";
+
+/// Max approves up to 1,000, Dora up to 10,000, and the CEO the rest.
+fn chain(amount: u32) -> Family {
+    let text = format!(
+        "start s -> a\nuser a who.users==~[\"max\",\"dora\",\"ceo\"][level] +guarded=amount -> x
+        xor x -> n [= (level = 1 and amount > 1000) or (level = 2 and amount > 10000)], f default\n{}
+        user f who=fay -> pay\njob pay pays=true -> e\nend e",
+        script("n", "level", "level + 1", "a")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller(&format!("start by=ines $level=1 $amount={amount}"));
+    family
+}
+
+#[test]
+fn a_retract_takes_the_level_back() {
+    let mut family = chain(50_000);
+    family.caller("complete a user=max; retract a user=max; complete a user=max");
+    family.caller("complete a user=dora; retract a user=dora; complete a user=dora");
+    family.caller("complete a user=ceo");
+    assert_eq!(family.state(), "f");
+}
+
+#[test]
+fn a_new_submit_begins_at_the_first_level() {
+    let mut family = chain(5000);
+    family.caller("complete a user=max; return a user=dora to=initiator; complete s user=ines");
+    family.caller("complete a user=max; complete a user=dora");
+    assert_eq!(family.state(), "f");
+}
+
+#[test]
+fn an_amount_that_needs_fewer_levels_is_approved_too() {
+    let mut family = chain(5000);
+    family.caller("complete a user=max; complete a user=dora");
+    says(&family.caller("complete f user=fay $amount=500"), "VOTES_ASKED_AGAIN");
+    assert_eq!(family.state(), "a");
+}
+
+#[test]
+fn a_new_amount_goes_through_all_levels() {
+    let mut family = chain(50_000);
+    family.caller("complete a user=max; complete a user=dora $amount=60000; complete a user=ceo");
+    family.caller("complete a user=max; complete a user=dora; complete a user=ceo");
+    family.caller("complete f user=fay $amount=70000; complete a user=max; complete a user=dora");
+    family.caller("complete a user=ceo; complete f user=fay");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn so_it_does_with_a_call_for_each() {
+    let caller = format!(
+        "start s -> c\n{CALL}\nflow c -> n\n{}\nxor x -> c [= level < 3], f default
+        user f who=fay -> pay\njob pay pays=true -> e\nend e",
+        script("n", "level", "level + 1", "x")
+    );
+    let called =
+        "start s -> a\nuser a who.users==~[\"max\",\"dora\"][level] +guarded=amount -> e\nend e";
+    let mut family = Family::of(&caller, called);
+    family.caller("start by=ines $level=1 $amount=100");
+    for then in ["complete f user=fay $amount=900", "complete f user=fay"] {
+        family.child("complete a user=max");
+        family.child("complete a user=dora");
+        family.caller(then);
+    }
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_list_that_shrinks_gets_back_whoever_has_retracted() {
+    let text = format!(
+        "start s -> a\nuser a who.users==rest[1] -> n\n{}
+        xor x -> a [= count(rest) > 0], f default\nuser f who=fay -> e\nend e",
+        script("n", "rest", "remove(rest, 1)", "x")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $rest=[\"ann\",\"bob\",\"cy\"]; complete a user=ann");
+    family.caller("complete a user=bob; complete a user=cy; retract a user=cy; retract a user=bob");
+    family.caller("complete a user=bob; complete a user=cy");
+    assert_eq!(family.state(), "f");
+}
+
+#[test]
+fn a_worker_that_names_the_next_level_begins_anew_after_a_return() {
+    let text = "start s -> w\njob w -> x\nxor x -> a [= next != \"none\"], e default
+        user a who.users==next +guarded=amount +onReject=initiator -> w\nend e";
+    let mut family = Family::start(text, IDLE);
+    family.caller("complete-job w $next=ann; complete a user=ann");
+    family.caller("complete-job w $next=bob; complete a user=bob decision=reject");
+    assert_eq!(family.members[0].instance.variables().get("next"), None);
+}
+
+/// `level` counts from 1, and `a` leads to `next`.
+fn of_two(next: &str, more: &str) -> Family {
+    let text = format!(
+        "start s -> a\nuser a who.users==~[\"max\",\"dora\"][level] +guarded=amount -> {next}\n{more}\n{}
+        xor x -> a [= level < 3], pay default\njob pay pays=true -> e\nend e",
+        script("n", "level", "level + 1", "x")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $level=1 $amount=100 $total=0; complete a user=max");
+    family
+}
+
+#[test]
+fn a_correction_for_a_later_level_goes_to_the_earlier_ones_too() {
+    let mend = "xor y -> k [= decision = \"reject\"], n default\nuser k who=clerk -> a";
+    for change in [
+        "complete a user=dora decision=reject; complete k user=clerk $amount=900",
+        "set $amount=900",
+    ] {
+        let mut family = of_two("y", mend);
+        family.caller(&format!("{change}; complete a user=dora"));
+        assert_eq!(family.state(), "a");
+        family.caller("complete a user=max; complete a user=dora");
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+#[test]
+fn a_value_that_each_round_adds_up_belongs_to_its_round() {
+    let mut family = of_two("t", &script("t", "total", "total + amount", "n"));
+    family.caller("complete a user=dora $amount=200");
+    assert_eq!(family.state(), "pay");
+    assert_eq!(value(&family, "total"), "300");
+}
+
+#[test]
+fn the_index_of_a_loop_outdates_none_of_its_rounds() {
+    let text = format!(
+        "start s -> g\n{}\nuser a who=cfo +guarded=amount -> n\n{}\nxor x -> g [= i <= 2], pay default
+        job pay pays=true -> e\nend e",
+        script("g", "amount", "items[i]", "a"),
+        script("n", "i", "i + 1", "x")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $i=1 $items=[100,200]; complete a user=cfo; complete a user=cfo");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_retract_takes_back_the_item_with_its_index_and_total() {
+    let text = format!(
+        "start s -> g\n{}\nuser a who=cfo +guarded=amount -> t\n{}\n{}\nxor x -> g [= i <= 3], e default\nend e",
+        script("g", "amount", "items[i]", "a"),
+        script("t", "total", "total + amount", "n"),
+        script("n", "i", "i + 1", "x")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $i=1 $total=0 $items=[100,200,300]; complete a user=cfo");
+    family.caller("complete a user=cfo; retract a user=cfo");
+    assert_eq!(["i", "amount", "total"].map(|it| value(&family, it)), ["2", "200", "100"]);
+}
+
+#[test]
+fn a_value_that_is_entered_for_the_work_of_each_round_belongs_to_its_round() {
+    let mut family = of_two("book", "user book who=acc -> d\nuser d who=ines -> n");
+    family.caller("complete book user=acc; complete d user=ines $amount=200; complete a user=dora");
+    assert_eq!(family.state(), "book");
+}
+
+#[test]
+fn somebody_who_signs_at_every_level_does_not_end_the_chain() {
+    let mut family = chain(5000);
+    family.caller("add a user=max who=zed; complete a user=max; complete a user=zed");
+    family.caller("complete a user=dora; complete a user=zed; complete f user=fay $amount=6000");
+    family.caller("complete a user=max");
+    assert_eq!(family.state(), "a");
+}
+
+#[test]
+fn a_return_passes_no_level_that_has_its_own_task() {
+    let text = format!(
+        "start s -> y\nxor y -> a [= level = 1], b default\nuser a who=max +guarded=amount -> n
+        user b who=dora +guarded=amount -> n\n{}\nxor x -> y [= level < 3], e default\nend e",
+        script("n", "level", "level + 1", "x")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $level=1 $amount=100; complete a user=max");
+    family.caller("return b user=dora to=a; complete a user=max");
+    assert_eq!(family.state(), "b");
+}

@@ -1,0 +1,92 @@
+//! A refusal that the engine undoes by itself is put to its person again. Nobody answers in their place.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+/// Lea has refused at `l`, and Bob's new amount has had the whole fork done again.
+fn after_second_walk(law: &str, called: &str, refuse: impl Fn(&mut Family)) -> Family {
+    let text = format!(
+        "start s -> m\nuser m who=mia +guarded=amount -> f\nand f -> {law}\nuser b who=bob -> j\nand j -> y
+        xor y -> no [= decision = \"reject\" or calledOutcomeClass = \"rejected\"], pay default
+        job pay pays=true -> e\nend e outcome=ok\nend no outcome=no rejected"
+    );
+    let mut family = Family::start(&text, called);
+    family.caller("complete m user=mia");
+    refuse(&mut family);
+    family.caller("complete b user=bob $amount=99; complete m user=mia; complete b user=bob");
+    family
+}
+
+fn lea_has_refused(people: &str) -> Family {
+    after_second_walk(&format!("l, b\nuser l {people} -> j"), IDLE, |family| {
+        family.caller("complete l user=lea groups=law decision=reject");
+    })
+}
+
+#[test]
+fn where_one_is_enough_only_whoever_refused_is_asked() {
+    for people in
+        ["who=lea,leo", "who.groups=law", "groups=law", "users=lea,leo", "who=lea!lead,leo!lead"]
+    {
+        for (word, wanted) in [("approve", "pay"), ("reject", "rejected no")] {
+            let mut family = lea_has_refused(people);
+            let answer = family.caller("complete l user=leo groups=law");
+            assert!(answer.starts_with('!'), "{people}: {answer}");
+            family.caller(&format!("complete l user=lea decision={word}"));
+            assert_eq!(family.state(), wanted, "{people}");
+        }
+    }
+}
+
+#[test]
+fn so_it_is_in_a_call_that_is_made_again() {
+    let called = "start s -> l\nuser l who=lea,leo -> e\nend e";
+    let mut family = after_second_walk("c, b\nCALL\nflow c -> j", called, |family| {
+        family.child("complete l user=lea decision=reject");
+    });
+    assert!(family.child("complete l user=leo").starts_with('!'));
+    family.child("complete l user=lea");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_vote_waits_for_whoever_has_used_their_veto() {
+    for (word, wanted) in [("approve", "pay"), ("reject", "rejected no")] {
+        let mut family = lea_has_refused("who=lea,leo,lou +mode=vote +passAt=2 +veto=lea");
+        family.caller("complete l user=leo; complete l user=lou");
+        says(&family.state(), "l, j");
+        family.caller(&format!("complete l user=lea decision={word}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_colleague_decides_once_whoever_refused_has_left() {
+    let mut family = after_second_walk("l, b\nuser l who=lea,leo -> j", IDLE, |family| {
+        family.caller("complete l user=lea decision=reject; person leo; person lea off");
+    });
+    family.caller("complete l user=leo");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn an_assistant_has_a_veto_only_by_name() {
+    for (veto, wanted) in [("law", "rejected a"), ("everybody", "a")] {
+        let text = format!("start s -> a\nuser a who=ann!lead,law!assist +veto={veto} -> e\nend e");
+        let mut family = Family::start(&text, IDLE);
+        family.caller("complete a user=law decision=reject");
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn an_empty_group_does_not_pass_what_its_member_has_refused() {
+    let law = "l, b\nuser l who.groups=law +onEmpty=pass -> j";
+    let family = after_second_walk(law, IDLE, |family| {
+        family.caller("person mia; person bob; person lea groups=law");
+        family.caller("complete l user=lea groups=law decision=reject; person lea");
+    });
+    let incident = family.members[0].instance.incidents().values().next().unwrap();
+    says(&incident.message, "somebody has refused");
+}
