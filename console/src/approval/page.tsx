@@ -1,6 +1,6 @@
 // One approval: its form, its time line, and what the person can do with it.
 
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { command, Problem, problemOf } from '../api/client';
 import { outcomeWords, wasTooLate, whereItIs } from '../api/explain';
 import { definitionOf, departmentName, nameOf, person, type Definition } from '../api/known';
@@ -32,7 +32,6 @@ import {
 } from './acts';
 import { deedsOf, isAskedAgain, lastDecision, loadCase, type Case } from './case';
 import { answersOf, decide, EffectLine, isOwnRequest, onlyOnce, wants } from './decide';
-import { otherWords } from './other-words';
 import { AboutPublication } from './publication';
 import { downloadRecord } from './record';
 import { useSeen } from './seen';
@@ -294,7 +293,7 @@ function Deciding({
   };
   const yes = answersOf(work);
   const before = { opinion: typing.opinion, variables: typing.typed, onDone: leave };
-  const words = useMemo(() => (yes.mayReject ? otherWords(definitionOf(of.standing)!.xml, work.task!.node) : []), []);
+  const words = yes.mayReject ? work.other_words : [];
   const send = async (decision: string) => {
     if (isBusy || uploads.value || !(decision === 'reject' ? yes.mayReject : can('approve'))) return;
     if (wants(work.opinion_for, decision) && !typing.opinion.trim())

@@ -55,6 +55,10 @@ function targetsOf({ process, card }: Sheet) {
   return { ids, nameOf };
 }
 
+/** An entry of `decisions`, behind a dot or in brackets. */
+const ENTRY = /\bdecisions\s*(?:\.\s*(?:`([^`]*)`|([\p{L}\p{N}_]+))|\[\s*["']([^"']*)["']\s*\])/gu;
+const readsDecisionOf = (when: string, id: string) => [...when.matchAll(ENTRY)].some(it => it.slice(1).includes(id));
+
 /** The cards between a step and the first condition that reads its decision; undefined if none does. */
 export function untilDecisionRead(process: Process, card: Settings) {
   const apart = forksAround(process, card.id).flatMap(({ fork, branch }) =>
@@ -64,7 +68,7 @@ export function untilDecisionRead(process: Process, card: Settings) {
   const later = cards.slice(cards.findIndex(it => it.id === card.id) + 1);
   const nextAsk = later.findIndex(it => it.kind === 'ask');
   const reads = (when: string, isNear: boolean) =>
-    (isNear && namesIn(when).includes('decision')) || (when.includes('decisions') && when.includes(card.id));
+    (isNear && namesIn(when).includes('decision')) || readsDecisionOf(when, card.id);
   const reader = later.findIndex((fork, at) => fork.branches.some(it => reads(it.when, nextAsk < 0 || at < nextAsk)));
   return reader < 0 ? undefined : later.slice(0, reader);
 }

@@ -1,11 +1,10 @@
 // Being one person of a trial, with their form and buttons, or choosing what a system answers.
 
-import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Schema, Variables } from '../../api/client';
 import { groupName } from '../../api/groups';
 import { nameOf, person } from '../../api/known';
 import { wants } from '../../approval/decide';
-import { otherWords } from '../../approval/other-words';
 import { fieldsOfWork, isEmpty, problemsOf, textOf, typedOf, type Field } from '../../form/fields';
 import { Form } from '../../form/form';
 import { Icon, type IconName } from '../../kit/icons';
@@ -182,11 +181,6 @@ export function PersonTurn({ turn, refused, play }: Props) {
 
 function Buttons({ work, act }: { work: Work; act(move: Move): void }) {
   const frame = useRef<HTMLDivElement>(null);
-  const { xml } = process.value;
-  const words = useMemo(
-    () => (/\bdecision\s*=/.test(xml.replace(/:decision=/g, '')) ? otherWords(xml, work.node) : []),
-    [xml, work.node],
-  );
   const isRequest = cardOf(process.value, work.node)?.kind === 'start';
   const mayReject = !isRequest && work.actions.includes('reject');
   const targets = work.actions.includes('return') ? work.return_targets : [];
@@ -235,7 +229,7 @@ function Buttons({ work, act }: { work: Work; act(move: Move): void }) {
           {returnWords}
         </Menu>
       )}
-      {words.map(decision => (
+      {work.other_words.map(decision => (
         <button class="btn" onClick={() => act({ kind: 'approve', decision })}>
           {decision}
         </button>

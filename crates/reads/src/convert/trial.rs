@@ -177,6 +177,7 @@ pub fn work(work: TrialWork) -> v1::TrialWork {
         return_targets: work.return_targets.into_iter().map(return_target).collect(),
         reason_required: work.reason_required,
         voting: work.voting.map(voting),
+        other_words: work.other_words,
     }
 }
 

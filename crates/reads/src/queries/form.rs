@@ -131,6 +131,7 @@ impl Reading<'_> {
             signature_for,
             owed,
             changed_after_approval,
+            other_words: engine::other_words(&model, &instance, of),
             position: None,
         })
     }

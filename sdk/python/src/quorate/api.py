@@ -1698,6 +1698,8 @@ class GetTaskReply:
     """Decisions that need an opinion; `*` stands for each, and `approve` for each that approves."""
     other_fields: str | None = None
     """What the holder may do with all other fields. One of: read, write, hidden, required."""
+    other_words: list[str] = field(default_factory=list)
+    """Decisions besides `approve` and `reject` that the file names for its people, and that it takes."""
     owed: list[Debt] = field(default_factory=list)
     """What the instance lacks before it may end as approved, besides its open work items."""
     position: Position | None = None
@@ -4295,6 +4297,8 @@ class TrialWork:
     """Decisions that need an opinion, as in GetTask."""
     other_fields: str | None = None
     """What they may do with all other fields. One of: read, write, hidden, required."""
+    other_words: list[str] = field(default_factory=list)
+    """Further decisions, as in GetTask."""
     people: list[str] = field(default_factory=list)
     """Who may act: its holder, or its candidates with the members of its groups; at most 100."""
     reason_required: bool = False

@@ -1521,6 +1521,8 @@ export interface GetTaskReply {
   opinionFor: string[];
   /** What the holder may do with all other fields. */
   otherFields: 'read' | 'write' | 'hidden' | 'required' | LaterWord | null;
+  /** Decisions besides `approve` and `reject` that the file names for its people, and that it takes. */
+  otherWords: string[];
   /** What the instance lacks before it may end as approved, besides its open work items. */
   owed: Debt[];
   /** Log position at which the answer is true. */
@@ -3851,6 +3853,8 @@ export interface TrialWork {
   opinionFor: string[];
   /** What they may do with all other fields. */
   otherFields: 'read' | 'write' | 'hidden' | 'required' | LaterWord | null;
+  /** Further decisions, as in GetTask. */
+  otherWords: string[];
   /** Who may act: its holder, or its candidates with the members of its groups; at most 100. */
   people: string[];
   /** True if a return needs a reason. */
