@@ -5,7 +5,7 @@ use bpmn::{ElementIndex, Mode, OnReject};
 
 use super::called::inside;
 use crate::approval::earlier_call::{self, Shared};
-use crate::approval::lost_refusals::{is_going_back, is_retracted, refuses};
+use crate::approval::lost_refusals::{is_going_back, is_retracted, objects, refuses};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::{BackKind, UndoneBy};
@@ -21,17 +21,19 @@ pub(super) fn undoer(vote: &Transition) -> Option<&str> {
 /// The refusals at a node that people have undone since the last new submit, also in earlier instances of this call.
 /// Each lasts until its person or the whole node decides again.
 pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
-    unanswered(ctx, node, |it| undoer(it).is_some())
+    unanswered(ctx, node, |it| refuses(it) && undoer(it).is_some())
 }
 
-/// True if a person has to decide a node because of such a refusal. The move of an administrator that leads to the
+/// True if a person has to decide a node because of such a refusal, or a word that holds back. The move of an administrator that leads to the
 /// node again waives none. With `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn needs_person(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let is_moved = |it: &Undoer| match it.operation {
         UndoneBy::Back(kind) => kind.is_of_administrator(),
         how => matches!(how, UndoneBy::Ended(_)),
     };
-    let counts = |it: &Transition| undoer(it).is_some() || it.undone.as_ref().is_some_and(is_moved);
+    let counts = |it: &Transition| {
+        (undoer(it).is_some() || it.undone.as_ref().is_some_and(is_moved)) && objects(ctx, node, it)
+    };
     rules_of(ctx, node).on_reject != OnReject::Line
         && (!unanswered(ctx, node, counts).is_empty() || may_have_forgotten(ctx, node))
 }
@@ -96,7 +98,7 @@ fn unanswered(
     for vote in earlier.iter().rev().flatten().flatten().chain(own).filter(|it| !is_retracted(it)) {
         let decides_node = !refuses(vote) && speaks_for_all(vote);
         found.retain(|it| !decides_node && it.operator != vote.operator);
-        if refuses(vote) && counts(vote) {
+        if counts(vote) {
             found.push(vote.clone());
         }
     }

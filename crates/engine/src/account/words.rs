@@ -129,6 +129,11 @@ pub(super) fn is_submit(word: &str) -> bool {
     ["submit", "提交"].contains(&plain(word).as_str())
 }
 
+/// True for a word with which a voter says neither yes nor no.
+pub(crate) fn is_abstention(word: &str) -> bool {
+    ["abstain", "abstained", "abstention", "弃权", "棄權"].contains(&plain(word).as_str())
+}
+
 /// A word in lower case, with plain characters for the wide ones of a Chinese keyboard.
 fn plain(word: &str) -> String {
     let narrow = |it: char| match it {

@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use bpmn::{Approval, ElementIndex, ElementKind, OnReject};
+use bpmn::{Approval, ElementIndex, ElementKind, Mode, OnReject};
 
 use super::copies::copies_decided;
 use super::outdated_votes::{ask_again, note_what_is_seen};
@@ -105,6 +105,11 @@ pub(crate) fn check_word(ctx: &Ctx<'_>, id: LocalId, word: &str) -> Result<(), R
         "`return` is no decision of this node; use return_task".to_owned()
     } else if planted::has(planted::Lapse::AnyWord) {
         return Ok(());
+    } else if matches!(rules.mode, Mode::Vote { .. })
+        && words::is_abstention(word)
+        && weight::of(ctx, node, word) < Weight::Asks
+    {
+        format!("`{word}` would count as an approval in this vote; write `approve` or `reject`")
     } else if is_for_line {
         format!("no line reads `{word}` from a temporary step; write `approve` or `reject`")
     } else if is_lost || !words::is_taken(ctx.model, node, word, reaches_lines) {
@@ -183,7 +188,7 @@ pub(super) fn go_on(
     let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
     if let Some(verdict) = vote::verdict(rules, task)
         && (verdict.decision.as_deref().is_some_and(is_refusal)
-            || !lost_refusals::waits_for_veto(ctx, id))
+            || !lost_refusals::is_awaited(ctx, id))
     {
         return conclude(ctx, id, verdict.decision, by, automatic);
     }

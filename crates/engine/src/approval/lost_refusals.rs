@@ -1,5 +1,5 @@
 //! A change voids votes, and when the engine goes back by itself, an open task ends with its votes. Silence does
-//! not overrule a refusal among them, and neither does a colleague who is quicker.
+//! not overrule an objection among them, and neither does a colleague who is quicker.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bpmn::{Approval, ElementIndex};
 
 use super::{earlier_call, rules_of, vote};
+use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::element::repetition;
 use crate::event::{BackKind, UndoneBy};
@@ -15,33 +16,52 @@ use crate::key::LocalId;
 use crate::people::Opening;
 use crate::{REJECT, is_refusal};
 
-/// The people who have lost a refusal at the node of a task, and have no newer decision there. It does not matter
+/// Picks the decisions at a node that count as an objection.
+type Objection = fn(&Ctx<'_>, ElementIndex, &Transition) -> bool;
+
+/// True for a refusal, and for any word that holds a request back.
+pub(crate) fn objects(ctx: &Ctx<'_>, node: ElementIndex, decision: &Transition) -> bool {
+    refuses(decision) || holds_back(ctx, node, decision)
+}
+
+/// True for a word that is no refusal, and whose way asks more people, leads back, or leaves out the work.
+fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, decision: &Transition) -> bool {
+    let word = decision.decision.as_deref().filter(|it| !is_refusal(it));
+    word.is_some_and(|it| weight::of(ctx, node, it) >= Weight::Asks)
+}
+
+/// The people who have lost such a decision at the node of a task, and have no newer one there. It does not matter
 /// who has their work items now.
-fn objectors(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
-    let state = ctx.state();
-    let mut objectors = objectors_at(ctx, state.activities()[&task].element, state.task(task));
-    let votes = state.votes_of(task);
+fn objectors(ctx: &Ctx<'_>, task: LocalId, counts: Objection) -> BTreeSet<String> {
+    let (state, node) = (ctx.state(), ctx.state().activities()[&task].element);
+    let (mut objectors, votes) =
+        (lost_at(ctx, node, state.task(task), counts), state.votes_of(task));
     objectors.retain(|person| votes.iter().all(|it| it.operator != *person));
     objectors
 }
 
-/// The same at a node, whose task may not be open yet.
-pub(crate) fn objectors_at(
+/// Those who have lost any objection at a node whose task is about to open.
+pub(crate) fn objectors_at(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
+    lost_at(ctx, node, None, objects)
+}
+
+fn lost_at(
     ctx: &Ctx<'_>,
     node: ElementIndex,
     open: Option<&Task>,
+    counts: Objection,
 ) -> BTreeSet<String> {
     let state = ctx.state();
     let is_again = state.account().asked_again().any(|it| it == node);
     let is_of_round = |it: &&Transition| {
         let is_here = open.is_some_and(|task| task.items.contains_key(&it.task));
-        is_here || (is_again && (is_undone_by_engine(it) || !refuses(it)))
+        is_here || (is_again && (is_undone_by_engine(it) || !counts(ctx, node, it)))
     };
     let own = state.decisions().iter().filter(|it| it.element == node).filter(is_of_round);
     let earlier = earlier_call::decisions_at(ctx, node);
     let mut objectors = BTreeSet::new();
     for it in earlier.iter().chain(own).filter(|it| !is_retracted(it)) {
-        match refuses(it) {
+        match counts(ctx, node, it) {
             true => objectors.insert(it.operator.clone()),
             false => objectors.remove(&it.operator),
         };
@@ -49,7 +69,7 @@ pub(crate) fn objectors_at(
     objectors
 }
 
-/// Gives a task that is about to open to those who have lost a refusal there, if the rules still mean them. They hold
+/// Gives a task that is about to open to those who have lost an objection there, if the rules still mean them. They hold
 /// the place that they could claim. Where one decision is enough, nobody else is asked.
 pub(super) fn hand_back(
     ctx: &Ctx<'_>,
@@ -60,7 +80,7 @@ pub(super) fn hand_back(
     if repetition::is_run(ctx.state(), branch, node) {
         return draft;
     }
-    let (people, counts) = (objectors_at(ctx, node, None), vote::counting_part(rules, &draft));
+    let (people, counts) = (objectors_at(ctx, node), vote::counting_part(rules, &draft));
     for person in &people {
         let may_claim = |(id, item): &(&LocalId, &Arc<WorkItem>)| {
             let opening = Opening::of(node, &draft, **id);
@@ -103,14 +123,18 @@ fn is_of_one_of(item: &WorkItem, people: &BTreeSet<String>) -> bool {
     [item.person(), item.meant_for()].into_iter().flatten().any(|it| people.contains(it))
 }
 
-/// True if a vote can't pass yet, because somebody whose veto is lost has not answered.
-pub(super) fn waits_for_veto(ctx: &Ctx<'_>, id: LocalId) -> bool {
+/// True if a vote can't pass yet: somebody has not answered whose lost veto or word would outweigh its approvals.
+pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let Some((task, rules)) = super::decide::task_and_rules(ctx, id) else { return false };
-    let mut silent = vote::silent_vetoes(rules, task).peekable();
-    silent.peek().is_some() && {
-        let people = objectors(ctx, id);
-        silent.any(|it| is_of_one_of(it, &people))
-    }
+    let has_lost = |silent: Vec<&WorkItem>, counts: Objection| {
+        let people = if silent.is_empty() { BTreeSet::new() } else { objectors(ctx, id, counts) };
+        silent.into_iter().any(|it| is_of_one_of(it, &people))
+    };
+    let part = vote::counting_part(rules, task);
+    let deciding = task.units.iter().filter(|it| it.part == part).flat_map(|it| &it.items);
+    let silent = deciding.map(|it| task.items[it].as_ref()).filter(|it| it.is_pending());
+    has_lost(vote::silent_vetoes(rules, task).collect(), objects)
+        || has_lost(silent.collect(), holds_back)
 }
 
 /// True if the last word in the place of a work item is a refusal: whoever had it, and in whatever
@@ -129,13 +153,15 @@ pub(super) fn was_refused_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> boo
         it.element == open.element && people.contains(it.operator.as_str()) && !is_retracted(it)
     });
     said.rfind(|it| it.undone.is_some() || is_on_path(it)).is_some_and(refuses)
-        || objectors(ctx, task).iter().any(|it| people.contains(it.as_str()))
+        || objectors(ctx, task, |_, _, it| refuses(it))
+            .iter()
+            .any(|it| people.contains(it.as_str()))
 }
 
 /// The pending work items that stand for a lost refusal. Other items stand in for an objector who has none, unless
 /// that may be in another run.
 fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
-    let (state, people) = (ctx.state(), objectors(ctx, task));
+    let (state, people) = (ctx.state(), objectors(ctx, task, |_, _, it| refuses(it)));
     let items = state.task(task).into_iter().flat_map(|it| &it.items);
     let (mut found, others): (Vec<_>, Vec<_>) =
         items.filter(|it| it.1.is_pending()).partition(|(id, item)| {
@@ -148,9 +174,9 @@ fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
     found.into_iter().map(|it| *it.0).collect()
 }
 
-/// True if a refusal is lost at the node of a task, even if no work item stands for it.
+/// True if an objection is lost at the node of a task, even if no work item stands for it.
 pub(crate) fn has_one(ctx: &Ctx<'_>, task: LocalId) -> bool {
-    !objectors(ctx, task).is_empty() || !objecting(ctx, task).is_empty()
+    !objectors(ctx, task, objects).is_empty() || !objecting(ctx, task).is_empty()
 }
 
 /// The word of an open task if silence approves. Whoever has rejected other values, and has not answered since, still

@@ -7,8 +7,9 @@ use bpmn::{Approval, ElementIndex};
 
 use super::absent_holder::{keep_place, offer_again, pass_on, tell_if_nobody_can};
 use super::decide::{change_item, go_on, leave};
+use super::lost_refusals::hand_back;
 use super::outdated_votes::{note_what_is_seen, what_changed};
-use super::{added_before, is_approval, lost_refusals, substitutes, vote};
+use super::{added_before, is_approval, substitutes, vote};
 use crate::account::{debts, rests};
 use crate::ctx::Ctx;
 use crate::event::{
@@ -32,11 +33,7 @@ pub(crate) fn open(
     data: &TaskData,
 ) -> Option<LocalId> {
     let earlier = |ctx: &Ctx<'_>| ctx.state().branch(branch).readmission.as_ref()?.vote.clone();
-    // The people from before were chosen by values that have changed, or some of them are lost.
-    if earlier(ctx).is_some()
-        && (!rests::of_people(ctx, branch, element).is_empty()
-            || debts::lost_people(ctx.state(), (branch, element), rules, u64::MAX).next().is_some())
-    {
+    if earlier(ctx).is_some() && are_outdated(ctx, (branch, element), rules) {
         choose_anew(ctx, branch);
     }
     let added = added_before::still_owed(ctx, branch, element);
@@ -61,9 +58,9 @@ pub(crate) fn open(
                 specs = found.units;
                 let named = match found.automatic {
                     Some(_) if specs.is_empty() => Ok(nobody()),
-                    _ => drafted(ctx, element, rules, data, &specs)
-                        .map(|it| lost_refusals::hand_back(ctx, (branch, element), rules, it)),
+                    _ => drafted(ctx, element, rules, data, &specs),
                 };
+                let named = named.map(|it| hand_back(ctx, (branch, element), rules, it));
                 named.and_then(|it| Ok((with_added(ctx, element, it, &added, data)?, Vec::new())))
             }
             Err(why) => Err(why),
@@ -94,6 +91,12 @@ pub(crate) fn open(
     }
     tell_if_nobody_can(ctx, task);
     Some(task)
+}
+
+/// True if the people from before were chosen by values that have changed, or some of them are lost.
+fn are_outdated(ctx: &Ctx<'_>, site: (LocalId, ElementIndex), rules: &Approval) -> bool {
+    !rests::of_people(ctx, site.0, site.1).is_empty()
+        || debts::lost_people(ctx.state(), site, rules, u64::MAX).next().is_some()
 }
 
 /// Records that the task which a branch has gone back to does not keep its earlier people.

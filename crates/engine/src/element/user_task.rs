@@ -34,7 +34,7 @@ pub(crate) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ta
             let is_plain = task.approval.is_none()
                 && ctx.state().branch(branch).readmission.is_none()
                 && approval::still_owed(ctx, branch, element).is_empty()
-                && approval::lost_refusals::objectors_at(ctx, element, None).is_empty()
+                && approval::lost_refusals::objectors_at(ctx, element).is_empty()
                 && (!task_data.is_open_to_all() || !task.names_people())
                 && is_for_these(ctx, element, &task_data);
             let opened = if is_plain {

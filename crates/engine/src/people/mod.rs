@@ -130,7 +130,7 @@ impl Desk<'_, '_> {
     /// True if the engine has undone a refusal at the node by itself, its person has not answered since, and no
     /// value has a say in who is asked there.
     fn has_lost_refusal(&self) -> bool {
-        !approval::lost_refusals::objectors_at(self.ctx, self.element, None).is_empty()
+        !approval::lost_refusals::objectors_at(self.ctx, self.element).is_empty()
             && !may_vary(self.ctx.model, self.element)
     }
 

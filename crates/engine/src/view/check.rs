@@ -3,8 +3,8 @@
 
 use bpmn::{ElementKind, SubProcessKind};
 
-use crate::approval;
-use crate::approval::valid_decisions;
+use crate::account;
+use crate::approval::{self, lost_refusals, valid_decisions};
 use crate::element::{compensation, waiting};
 use crate::event::{IncidentCode, Parcel, Purpose, Wait};
 use crate::flow::join;
@@ -486,13 +486,14 @@ fn work_items(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
             wrong.push(format!("task {id} waits for nobody"));
         }
         let rules = approval::rules_of(model, activity);
-        // The veto that the vote waits for was lost here, or in an earlier instance of this call.
-        let may_wait = (state.account().has_refusal() || state.parent().is_some())
-            && approval::vote::silent_vetoes(rules, task).next().is_some();
-        let verdict = approval::verdict(rules, task);
-        let word = verdict.as_ref().map(|it| it.decision.as_deref().unwrap_or(crate::APPROVE));
-        if let Some(word) = word.filter(|it| crate::is_refusal(it) || !may_wait) {
-            wrong.push(format!("task {id} is open, but its votes decide it as `{word}`"));
+        if let Some(verdict) = approval::verdict(rules, task) {
+            let word = verdict.decision.as_deref().unwrap_or(crate::APPROVE);
+            // What an earlier instance of a call has lost is not known here.
+            let may_wait = state.parent().is_some()
+                || account::reading(model, state, |ctx| lost_refusals::is_awaited(ctx, *id));
+            if crate::is_refusal(word) || !may_wait {
+                wrong.push(format!("task {id} is open, but its votes decide it as `{word}`"));
+            }
         }
         let turns = approval::turns(rules, task);
         for (item, opens) in &turns {

@@ -90,3 +90,53 @@ fn an_empty_group_does_not_pass_what_its_member_has_refused() {
     let incident = family.members[0].instance.incidents().values().next().unwrap();
     says(&incident.message, "somebody has refused");
 }
+
+/// `duplicate` leads to a rejected end, and `escalate` to the CFO.
+fn with_words(people: &str) -> Family {
+    let text = format!(
+        "start s -> a\nuser a {people} +guarded=amount +words=duplicate,escalate,abstain deadline=PT1H/pass -> x
+        xor x -> no [= decision = \"duplicate\"], c [= decision = \"escalate\"], f default
+        user c who=cfo +guarded=amount -> f\nuser f who=fay -> pay
+        job pay pays=true -> e\nend e outcome=ok\nend no outcome=no rejected"
+    );
+    Family::start(&text, IDLE)
+}
+
+#[test]
+fn silence_does_not_replace_a_word_that_held_the_request_back() {
+    for (people, acts) in [
+        (
+            "who=ann,bob +mode=all",
+            "complete a user=ann decision=duplicate; complete a user=bob $amount=900",
+        ),
+        (
+            "who=ann",
+            "complete a user=ann decision=escalate; complete c user=cfo; complete f user=fay $amount=900",
+        ),
+        ("who=ann", "complete a user=ann decision=escalate; return c user=cfo to=a"),
+    ] {
+        let mut family = with_words(people);
+        family.caller(&format!("{acts}; wait 7200000"));
+        assert_eq!(family.state(), "a", "{acts}");
+        let incident = family.members[0].instance.incidents().values().next().unwrap();
+        says(&incident.message, "has not decided again");
+    }
+}
+
+#[test]
+fn a_vote_waits_for_whoever_has_lost_such_a_word() {
+    for (word, wanted) in [("approve", "f"), ("duplicate", "rejected no")] {
+        let mut family = with_words("who=ann,bob,cy +mode=vote +passAt=2");
+        family.caller("complete a user=cy decision=duplicate; complete a user=ann $amount=900");
+        family.caller("complete a user=bob");
+        assert_eq!(family.state(), "a");
+        family.caller(&format!("complete a user=cy decision={word}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn abstentions_pass_no_vote() {
+    let mut family = with_words("who=ann,bob,cy +mode=vote +passAt=2");
+    says(&family.caller("complete a user=ann decision=abstain"), "would count as an approval");
+}
