@@ -277,6 +277,7 @@ impl<'w, 'a> Walk<'w, 'a> {
                 && !computed::was_own(self.ctx, branch, &it.name)
                 && !is_computed_on(self.ctx, &it.name, step.visit, since)
                 && !has_computed(self.ctx, step.visit, &it.name)
+                && !rounds::is_next_request(self.ctx, step.visit, &it.name)
                 && !rounds::is_counted_on(self.ctx, step.visit, &it.name)
                 && (self.instalments.is_empty()
                     || !rounds::is_for_later_round(self.ctx, step.spot, &it.name, since))

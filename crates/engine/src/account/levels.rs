@@ -32,13 +32,14 @@ pub(crate) fn is_chosen_by(ctx: &Ctx<'_>, way: &[&Visit], step: &Visit, name: &s
         (it.gave < step.gave || it.called.is_empty())
             && (chooses_people(ctx, it.element, name) || is_by_lines(it.element))
             && leads_to(ctx, step, it.element)
+            && !is_sent_back_beside(ctx, it.element)
     })
 }
 
 /// The levels before a visit that counts. A loop over items has none.
 pub(super) fn before(ctx: &Ctx<'_>, spot: Spot) -> Vec<Spot> {
     let (state, newest) = (ctx.state(), spot.visit(ctx.state()));
-    if newest.number < 2 || !is_decided(newest) {
+    if newest.number < 2 || !is_decided(newest) || is_sent_back_beside(ctx, newest.element) {
         return Vec::new();
     }
     let way = state.way().into_iter().filter(|it| !state.is_of_another_run(it.0, spot.branch));
@@ -79,22 +80,37 @@ pub(super) fn before(ctx: &Ctx<'_>, spot: Spot) -> Vec<Spot> {
     found
 }
 
-/// True if a round is about its own value of what a node guards, as with one invoice after the other. A worker or a
-/// count has chosen that value, a total has added it up, or a person has entered it for further work.
+/// True if a round of a node has values of its own, as with one invoice after the other. A worker or a count has chosen
+/// them, a script has collected them, or a person has entered them for further work.
 pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) -> bool {
-    let model = ctx.model;
+    let (model, is_item) = (ctx.model, |name: &str| !chooses_people(ctx, node, name));
     let others =
         round.iter().filter(|it| it.element != node && (is_decided(it) || is_job(ctx, it)));
     let has_work = BTreeSet::from_iter(others.clone().map(|it| it.element)).len() > 1;
-    let mut names = BTreeSet::new();
-    for visit in others.filter(|it| has_work || is_job(ctx, it)) {
-        names.extend(changed_at(ctx, visit).map(ToString::to_string));
-    }
-    for count in round.iter().flat_map(|it| results(ctx, it)).filter(|it| model.grows(it)) {
-        let added = model.building_on(&count).into_iter().flat_map(|it| model.read_by(it.1));
-        names.extend(added.map(ToString::to_string).chain(model.made_of(&count)));
-    }
-    names.iter().any(|it| choices::concerns(ctx, node, it, false))
+    let entered = others.filter(|it| has_work || is_job(ctx, it));
+    let made = BTreeSet::from_iter(round.iter().flat_map(|it| results(ctx, it)));
+    let has_items = |count: &Arc<str>| {
+        let mut read = model.building_on(count).into_iter().flat_map(|it| model.read_by(it.1));
+        let chosen = model.made_of(count);
+        (is_item(count) && read.any(|it| it != count))
+            || made.iter().any(|it| it != count && chosen.contains(&**it) && is_item(it))
+            || chosen.iter().any(|it| choices::concerns(ctx, node, it, false))
+    };
+    entered.flat_map(|it| changed_at(ctx, it)).any(|it| is_item(it))
+        || made.iter().filter(|it| model.grows(it)).any(has_items)
+}
+
+/// True if somebody has said anything but yes in a branch of a fork, and not at a node itself. The rounds of that node
+/// may then be rounds of rework, although it has said yes in each.
+fn is_sent_back_beside(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let state = ctx.state();
+    state.visits_that_stand().into_iter().any(|(region, it)| {
+        let region = state.region(region);
+        region.parent.is_some()
+            && region.activity.is_none()
+            && it.element != node
+            && !has_said_yes(ctx, it)
+    })
 }
 
 /// The variables that the file or a worker has changed at a visit.
@@ -102,11 +118,14 @@ pub(crate) fn results(ctx: &Ctx<'_>, visit: &Visit) -> Vec<Arc<str>> {
     let is_result = |name: &Arc<str>| {
         is_job(ctx, visit) || calls::computes(ctx, ctx.model, visit.element, name)
     };
-    changed_at(ctx, visit).cloned().filter(is_result).collect()
+    changed_at(ctx, visit).filter(|it| is_result(it)).cloned().collect()
 }
 
 /// The variables that have changed with the votes of a visit, or on its way out.
-fn changed_at<'c>(ctx: &'c Ctx<'_>, visit: &'c Visit) -> impl Iterator<Item = &'c Arc<str>> {
+pub(super) fn changed_at<'c>(
+    ctx: &'c Ctx<'_>,
+    visit: &'c Visit,
+) -> impl Iterator<Item = &'c Arc<str>> {
     let first = visit.decided.iter().map(|it| it.revision).fold(visit.gave, u64::min);
     let changes = ctx.state().account().changes_at(first).take_while(|it| it.0 < visit.left);
     changes.flat_map(|it| &it.1.before).map(|it| &it.0)
@@ -131,14 +150,19 @@ pub(crate) fn is_decided(visit: &Visit) -> bool {
     visit.done.is_some() || !visit.called.is_empty()
 }
 
-fn has_said_yes(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+pub(crate) fn has_said_yes(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     let is_rejected = |it: &Key| called::inside(ctx, *it, called::is_rejected);
     visit.done.iter().all(|it| it.decision.as_deref().is_none_or(is_yes))
         && visit.called.iter().all(|it| is_rejected(it) == Some(false))
 }
 
+/// True if the lines of a visit have read a decision, or what is made of one.
+pub(crate) fn has_read_word(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    visit.decision.is_some() && !ctx.model.readers_at(Point::Out(visit.element)).is_empty()
+}
+
 /// True if a variable, or what the file makes of it, chooses the people of a task, or is read by a called process.
-fn chooses_people(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+pub(crate) fn chooses_people(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let (model, made) = (ctx.model, ctx.model.made_of(name));
     match ctx.element(node).kind {
         ElementKind::CallActivity(_) => {

@@ -23,7 +23,7 @@ use crate::event::{
     Readmission, StraightBackPlanned, WentBack,
 };
 use crate::flow::{join, merge, route};
-use crate::instance::{ActivityState, Instance, Place};
+use crate::instance::{ActivityState, Instance, Measure, Place};
 use crate::key::{Key, LocalId};
 use crate::rejection::Rejection;
 
@@ -291,7 +291,7 @@ fn outdated(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
         return None;
     }
     let tokens = account::tokens(state);
-    outdated.into_iter().find_map(|entry| {
+    outdated.into_iter().filter(|it| !is_open_in_later_fork(state, it)).find_map(|entry| {
         let to = target_for(ctx, &entry)?;
         let behind = tokens.iter().filter(|(branch, _)| leave::is_under(state, *branch, to.branch));
         let counts =
@@ -304,6 +304,19 @@ fn outdated(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
             || behind.iter().any(|(branch, at)| needs(ctx, *branch, *at, entry.element)))
         .then_some((entry, to))
     })
+}
+
+/// True for a task in a fork that is over, if a later round of that fork has opened it again.
+fn is_open_in_later_fork(state: &Instance, entry: &Entry) -> bool {
+    let region_of = |branch: LocalId| state.region(state.branch(branch).region);
+    let own = region_of(entry.spot.branch);
+    let mut open = state.activities().having(Measure::Tasks).map(|it| it.1);
+    !own.open
+        && own.activity.is_none()
+        && open.any(|it| {
+            let fork = region_of(it.branch);
+            it.element == entry.element && (fork.element, fork.parent) == (own.element, own.parent)
+        })
 }
 
 /// True if a token here needs a valid decision of a node. It does not on its way to a refusal or

@@ -39,7 +39,9 @@ pub(super) fn of<'v>(
     values.extend(before_reuse(ctx, &undone));
     values.retain(|(_, name), _| !causes.iter().any(|it| **it == **name) || ctx.model.grows(name));
     values.extend(counts::without(ctx, &undone));
-    values.extend(rewind::levels(ctx, &undone));
+    let level = rewind::of_chain(ctx, &undone);
+    values.retain(|(_, name), _| level.is_empty() || !rewind::counts_rounds(ctx, &undone, name));
+    values.extend(level);
     // An object also holds what others have entered.
     given_back_with(ctx, values, |name, before| {
         !matches!(before, Some(Value::Context(_))) && ctx.model.grows(name)
@@ -59,7 +61,8 @@ pub(super) fn flags<'v>(
     values.extend(before_flags(ctx, &undone, to));
     values.extend(before_reuse(ctx, &undone));
     values.extend(counts::without(ctx, &undone));
-    let rewound = rewind::of(ctx, &undone, kind == BackKind::Retract);
+    let mut rewound = rewind::of(ctx, &undone, kind == BackKind::Retract);
+    rewound.extend(rewind::grants(ctx, &undone, to));
     values.extend(rewound.clone());
     given_back_with(ctx, values, |name, _| rewound.keys().any(|it| &*it.1 == name))
 }

@@ -100,13 +100,17 @@ fn a_worker_that_names_the_next_level_begins_anew_after_a_return() {
 }
 
 /// `level` counts from 1, and `a` leads to `next`.
-fn of_two(next: &str, more: &str) -> Family {
-    let text = format!(
+fn two_levels(next: &str, more: &str) -> String {
+    format!(
         "start s -> a\nuser a who.users==~[\"max\",\"dora\"][level] +guarded=amount -> {next}\n{more}\n{}
         xor x -> a [= level < 3], pay default\njob pay pays=true -> e\nend e",
         script("n", "level", "level + 1", "x")
-    );
-    let mut family = Family::of(&text, IDLE);
+    )
+}
+
+/// Max has approved at the first of them.
+fn of_two(next: &str, more: &str) -> Family {
+    let mut family = Family::of(&two_levels(next, more), IDLE);
     family.caller("start by=ines $level=1 $amount=100 $total=0; complete a user=max");
     family
 }
@@ -188,4 +192,36 @@ fn a_return_passes_no_level_that_has_its_own_task() {
     family.caller("start by=ines $level=1 $amount=100; complete a user=max");
     family.caller("return b user=dora to=a; complete a user=max");
     assert_eq!(family.state(), "b");
+}
+
+#[test]
+fn a_loop_that_adds_up_other_values_is_not_walked_again() {
+    let more = format!("{}\nuser d who=ines -> n", script("t", "total", "total + line", "d"));
+    let mut family = Family::of(&two_levels("t", &more), IDLE);
+    family.caller("start by=ines $level=1 $amount=100 $total=0 $line=1; complete a user=max");
+    family.caller("complete d user=ines $line=2; complete a user=dora $amount=200");
+    family.caller("complete d user=ines");
+    assert_eq!([family.state(), value(&family, "total")], ["pay", "3"]);
+}
+
+#[test]
+fn a_count_of_rejects_stays_when_the_chain_begins_again() {
+    let count = script("k", "total", "total + 1", "a");
+    let mut family =
+        of_two("y", &format!("xor y -> k [= decision = \"reject\"], n default\n{count}"));
+    family.caller("complete a user=dora decision=reject; complete a user=dora $amount=900");
+    family.caller("complete a user=max");
+    assert_eq!(value(&family, "total"), "1");
+}
+
+#[test]
+fn a_fork_that_is_done_again_does_not_fall_back_into_its_earlier_rounds() {
+    let text = "start s -> d\nuser d assignee=ines -> k\nand k -> a, l\nuser l who=law +guarded=amount -> j
+        user a who=ann +guarded=amount -> j\nand j -> x\nxor x -> d [= decisions.a = \"again\"], f default
+        user f who=fay -> e\nend e";
+    let mut family = Family::start(text, IDLE);
+    family.caller("complete d user=ines; complete a user=ann decision=again; complete l user=law");
+    family.caller("complete d user=ines; complete a user=ann; complete l user=law");
+    family.caller("complete f user=fay $amount=900; complete a user=ann; complete l user=law");
+    assert_eq!(family.state(), "f");
 }

@@ -23,6 +23,7 @@ mod calculated_fields;
 mod hidden_words;
 mod later_rounds;
 mod levels;
+mod grants;
 mod lost_refusals;
 mod words_of_files;
 mod answers_of_workers;

@@ -4,7 +4,7 @@
 use bpmn::{ElementIndex, Expression};
 
 use crate::account::{
-    Point, can_reach, choices, elsewhere, has_effect, pays, rests, still_to_come, tokens,
+    Point, can_reach, choices, elsewhere, has_effect, levels, pays, rests, still_to_come, tokens,
 };
 use crate::back::Spot;
 use crate::ctx::Ctx;
@@ -35,6 +35,31 @@ pub(super) fn is_for_later_round(ctx: &Ctx<'_>, spot: Spot, name: &str, since: u
     };
     first.is_some_and(|(at, _)| began <= at && comes_again(at))
         && ctx.model.made_of(name).iter().any(|it| ctx.model.builds_on(it))
+}
+
+/// True if a script has granted what was asked for at an earlier node, and that node has asked for something else in
+/// a later round. The decision in between comes again, so the new value does not correct the old grant.
+pub(super) fn is_next_request(ctx: &Ctx<'_>, script: &Visit, name: &str) -> bool {
+    if !rests::is_script(&ctx.element(script.element).kind) {
+        return false;
+    }
+    let visits = Vec::from_iter(ctx.state().visits_that_stand().into_iter().map(|it| it.1));
+    let at = ctx.state().changed_at(name);
+    let has_entered = |it: &&&Visit| {
+        (script.gave..=it.left).contains(&at) && levels::changed_at(ctx, it).any(|it| &**it == name)
+    };
+    visits.iter().filter(|it| it.gave > script.gave).filter(has_entered).any(|again| {
+        let earlier =
+            visits.iter().filter(|it| it.element == again.element && it.gave < script.gave);
+        let Some(asked) = earlier.map(|it| it.gave).max() else { return false };
+        let between = || visits.iter().filter(|it| asked < it.gave && it.gave < script.gave);
+        let avoids = |task: ElementIndex| {
+            can_reach(ctx.model.definition(), [Point::Out(again.element)], Some(task))
+                .contains(&Point::In(script.element))
+        };
+        between().any(|it| levels::is_decided(it) && !avoids(it.element))
+            && between().any(|it| levels::has_read_word(ctx, it))
+    })
 }
 
 /// True if a variable is the index of a loop around a visit, and nothing but the scripts on the way has ever

@@ -1,8 +1,10 @@
 //! A retract, or a return to an earlier level of a chain, begins no new round: the loop goes back with it. Its index,
-//! item and total belong together, so either all go back or none.
+//! item and total belong together, so either all go back or none. What an undone approval has granted goes back too.
+
+use bpmn::ElementIndex;
 
 use super::{Earlier, before, before_writes, has_written};
-use crate::account::{calls, levels, rests};
+use crate::account::{Point, calls, can_approve, levels, rests};
 use crate::ctx::Ctx;
 use crate::instance::{Visit, is_digest};
 
@@ -22,13 +24,53 @@ pub(super) fn of(ctx: &Ctx<'_>, undone: &[&Visit], is_retract: bool) -> Earlier 
     if !has_worked && results.iter().all(|name| values.keys().any(|it| it.1 == *name)) {
         return values.into_iter().chain(chosen).collect();
     }
-    let mut decided = undone.iter().filter(|it| levels::is_decided(it));
-    let is_over_items = decided.any(|it| levels::has_own_item(ctx, undone, it.element));
-    if is_over_items { Earlier::new() } else { chosen }
+    of_chain(ctx, undone)
+}
+
+/// The level alone, unless the rounds have their own items.
+pub(super) fn of_chain(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
+    let mut chosen = levels(ctx, undone);
+    let nodes = || undone.iter().filter(|it| levels::is_decided(it)).map(|it| it.element);
+    chosen.retain(|(_, name), _| {
+        let mut asked = nodes().filter(|it| levels::chooses_people(ctx, *it, name)).peekable();
+        asked.peek().is_some() && asked.all(|it| !levels::has_own_item(ctx, undone, it))
+    });
+    chosen
+}
+
+/// True for a count of rejects or reminders. It stays when a chain begins again.
+pub(super) fn counts_rounds(ctx: &Ctx<'_>, undone: &[&Visit], name: &str) -> bool {
+    let follows_no = |step: &Visit| {
+        let decided = undone.iter().filter(|it| it.gave <= step.gave && levels::is_decided(it));
+        decided.max_by_key(|it| it.gave).is_some_and(|it| !levels::has_said_yes(ctx, it))
+    };
+    let counting = ctx.model.building_on(name);
+    let mut steps = undone.iter().filter(|it| counting.iter().any(|step| step.0 == it.element));
+    !counting.is_empty() && steps.all(|it| !ctx.model.is_main(it.element) || follows_no(it))
+}
+
+/// What scripts have granted behind a yes that a line has read, if the family has guards. After another answer the new
+/// way may pass them by, and would go on with the grant of an undone approval. A count is no grant.
+pub(super) fn grants(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier {
+    let is_grant = |step: &&Visit| {
+        let before = || undone.iter().filter(|it| it.gave < step.gave);
+        rests::is_script(&ctx.element(step.element).kind)
+            && before().any(|it| levels::has_read_word(ctx, it))
+            && before().all(|it| levels::has_said_yes(ctx, it) && !calls::sends(ctx, it.element))
+            && can_approve(ctx.model.definition(), Point::In(to), Some(step.element))
+    };
+    let steps = undone.iter().copied().filter(is_grant);
+    let granted = Vec::from_iter(steps.flat_map(|it| levels::results(ctx, it)));
+    if granted.is_empty() || !calls::has_guards(ctx) {
+        return Earlier::new();
+    }
+    let mut values = before(ctx, undone);
+    values.retain(|(_, name), _| granted.contains(name) && !ctx.model.grows(name));
+    values
 }
 
 /// The values that chose the first of some levels, also if a worker has chosen the next. A round that has paid stays.
-pub(super) fn levels(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
+fn levels(ctx: &Ctx<'_>, undone: &[&Visit]) -> Earlier {
     if undone.iter().any(|it| it.left > 0 && levels::pays(ctx, it)) {
         return Earlier::new();
     }

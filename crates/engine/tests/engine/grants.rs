@@ -1,0 +1,47 @@
+//! What a script grants behind a yes comes with that yes, and goes with it.
+
+use crate::derived_values::IDLE;
+use crate::guarded_results::{script, value};
+use crate::one_account::Family;
+
+const PAY: &str = "job pay pays=true -> e\nend e";
+
+#[test]
+fn an_undone_approval_leaves_no_grant_behind() {
+    let text = format!(
+        "start s -> c\nuser c who=cfo +guarded=wanted -> x\nxor x -> b [= decision = \"reject\"], k default
+        {}\nuser b who=bob -> pay\n{PAY}",
+        script("k", "amount", "wanted", "b")
+    );
+    for undo in ["retract c user=cfo", "return b user=bob to=c"] {
+        for (word, paid) in [("reject", "5"), ("approve", "50")] {
+            let mut family = Family::of(&text, IDLE);
+            family.caller(&format!(
+                "start by=ines $amount=5 $wanted=50; complete c user=cfo; {undo}"
+            ));
+            family.caller(&format!("complete c user=cfo decision={word}; complete b user=bob"));
+            assert_eq!([family.state(), value(&family, "amount")], ["pay", paid], "{undo}");
+        }
+    }
+}
+
+#[test]
+fn a_second_change_order_needs_its_own_yes() {
+    for guard in ["+guarded=wanted", ""] {
+        let text = format!(
+            "start s -> m\nuser m who=max +guarded=amount -> b\nuser b who=bob +words=change -> y
+            xor y -> d [= decision = \"change\"], pay default\nuser d who=ines -> c\nuser c who=cfo {guard} -> x
+            xor x -> b [= decision = \"reject\"], k default\n{}\n{PAY}",
+            script("k", "amount", "wanted", "m")
+        );
+        let mut family = Family::start(&text, IDLE);
+        for (wanted, word) in [(500, "approve"), (9000, "reject")] {
+            family.caller("complete m user=max; complete b user=bob decision=change");
+            family.caller(&format!("complete d user=ines $wanted={wanted}"));
+            assert_eq!(family.state(), "c");
+            family.caller(&format!("complete c user=cfo decision={word}"));
+        }
+        family.caller("complete b user=bob");
+        assert_eq!([family.state(), value(&family, "amount")], ["pay", "500"], "{guard}");
+    }
+}
