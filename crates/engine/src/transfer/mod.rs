@@ -3,6 +3,9 @@
 //! [`replay`] makes facts of a line by the engine's own walk, steered by the recorded past. Nothing of
 //! that past acts again, and the result must stand as the line says, or the line is refused.
 //! [`readable`] makes a line of facts.
+//!
+//! An import replays the past, because an instance made of its open work would lack its path and account. The price is
+//! that a past which the file cannot explain is refused.
 
 mod line;
 

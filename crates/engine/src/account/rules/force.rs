@@ -13,13 +13,14 @@ use super::reach::{self, Stake};
 use crate::account::{called, calls, copies};
 use crate::command::{DefinitionRef, Variables};
 use crate::ctx::Ctx;
+use crate::data::computed::ByNow;
 use crate::data::evaluate;
 use crate::data::fields::calculate;
 use crate::directory::Directory;
 use crate::event::RulesInherited;
 use crate::instance::Instance;
 use crate::key::LocalId;
-use crate::model::Model;
+use crate::model::{self, Model};
 
 /// A rule that holds.
 pub(super) struct Binding {
@@ -301,6 +302,27 @@ impl Binding {
         !payments.is_empty()
             && evaluate::text(ctx, branch, name).is_ok_and(|it| reach::is_among(payments, &it))
     }
+}
+
+/// These values of an instance as its scripts and tables would compute them now, if people have changed a source since.
+pub(super) fn with_scripts_run_again(ctx: &Ctx<'_>, values: &Variables) -> Option<Variables> {
+    let state = ctx.state();
+    let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
+    if !state.account().has_changes() || !results.any(|it| values.contains_key(it)) {
+        return None;
+    }
+    let changes = state.account().changes_since(0).filter(|it| it.is_by_person());
+    let entered = BTreeSet::from_iter(changes.flat_map(|it| &it.before).map(|it| it.0.clone()));
+    let (way, given) = (state.way(), Variables::new());
+    let mut now = ByNow::new(ctx, &way, &given, entered);
+    for (branch, index) in way {
+        now.pass(ctx, branch, &state.branch(branch).path[index]);
+    }
+    let mut made = now.values();
+    made.retain(|name, value| {
+        *value != Value::Null && values.contains_key(name) && now.touches([name].into_iter())
+    });
+    Some(values.clone().into_iter().chain(made).collect()).filter(|it| it != values)
 }
 
 /// A variable of the process itself.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, Mode, OnSelf, RequestRule, RuleKind};
 use expr::Value;
 
-use super::force::{Binding, Force};
+use super::force::{self, Binding, Force};
 use super::reach::{self, Stake};
 use super::refusal_path;
 use super::votes::{Cast, Evidence, Refusal};
@@ -161,7 +161,13 @@ impl Case<'_> {
             Some(origin) => origin.is_known,
             None => force.knows(ctx, self.gate.branch, name),
         };
-        let holds = of.condition.holds(values, force.initiator(ctx), ctx.limits);
+        let holds_for = |it: &Variables| of.condition.holds(it, force.initiator(ctx), ctx.limits);
+        // A result that a script has made of an old value frees no request.
+        let holds_anew = || {
+            let anew = (of.height == 0).then(|| force::with_scripts_run_again(ctx, values));
+            anew.flatten().is_some_and(|it| holds_for(&it) == Some(true))
+        };
+        let holds = holds_for(values).map(|holds| holds || holds_anew());
         holds.filter(|_| of.condition.lacks(&is_known).is_empty())
     }
 

@@ -3,6 +3,9 @@
 //! What a receiver keeps a copy of is told from the difference of two states, so no operation can change
 //! it in silence: `work_items.rs` compares the open work, and `changes.rs` the decisions that count and the
 //! variables. Only what leaves no such trace, like a line that is taken, is read from its fact.
+//!
+//! Events and effects come from comparing states: a list of facts or of moves would miss cases, and the copy of a
+//! receiver would drift. The key of a call is a digest of its request, so it never has two contents, even after a restore.
 
 mod changes;
 mod work_items;

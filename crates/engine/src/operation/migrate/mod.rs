@@ -3,6 +3,9 @@
 //! The step has two halves. Under the old version, waits that no longer fit are closed, and the instance
 //! gets the new indexes. Under the new version, what is missing is opened. The result is tried out before
 //! it is accepted, and held against the way ahead in the old version.
+//!
+//! A migration is one fact, and a bulk order sends ordinary commands, so neither needs its own rules. But every new
+//! element index in the state must be renumbered.
 
 mod inputs;
 mod mapping;

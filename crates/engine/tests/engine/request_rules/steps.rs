@@ -170,3 +170,20 @@ fn a_payment_is_known_by_a_computed_job_type_and_by_its_endpoint() {
         assert_eq!(run(&mut before_start(file), &commands), wanted, "{commands}\n{file}");
     }
 }
+
+#[test]
+fn the_old_result_of_a_script_frees_no_request() {
+    let file = format!(
+        "rule id=cfo kind=approval when=gross~>~50000 roles=CFO\nstart s -> k\n{}\nuser a who=ann -> pay\n{PAY}",
+        crate::guarded_results::script("k", "gross", "amount * 2", "a")
+    );
+    for (amount, wanted) in [(200, "pay"), (90_000, "pay: cfo broken")] {
+        let mut driver = before_start(&file);
+        let acts = format!("start by=ines $amount=100; complete a user=ann $amount={amount}");
+        assert_eq!(run(&mut driver, &acts), wanted);
+        if wanted != "pay" {
+            let asked = "insert before=pay who=fay ADMIN; complete pay user=fay";
+            assert_eq!(run(&mut driver, asked), "pay");
+        }
+    }
+}
