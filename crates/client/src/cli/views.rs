@@ -171,7 +171,8 @@ pub(super) fn task(reply: &Value) -> String {
         task.definition_key as definition, task.business_key, task.initiator, task.assignee, \
         task.substituted_from as for, task.candidate_users, task.candidate_groups, task.form_key as form, fields, draft, \
         task.opened_at as opened, task.due_at as due, task.priority, task.auto_skip_failed, \
-                  task.instance_version, voting.mode, voting.needed, actions, opinion_for, signature_for";
+                  task.instance_version, voting.mode, voting.needed, actions, other_words, opinion_for, \
+        signature_for";
     format!("{}\nvariables\n{}", list(reply, fields), pretty(&reply["variables"]))
         + &owed_below(reply)
 }

@@ -9,13 +9,15 @@ const PAY: &str = "job pay pays=true -> e\nend e";
 #[test]
 fn an_undone_approval_leaves_no_grant_behind() {
     let text = format!(
-        "start s -> c\nuser c who=cfo +guarded=wanted -> x\nxor x -> b [= decision = \"reject\"], k default
+        "start s -> c\nuser c who=cfo -> x\nxor x -> b [= decision = \"reject\"], k default
         {}\nuser b who=bob -> pay\n{PAY}",
         script("k", "amount", "wanted", "b")
     );
-    for undo in ["retract c user=cfo", "return b user=bob to=c"] {
+    let guarded = text.replace("who=cfo", "who=cfo +guarded=wanted");
+    let undos = ["retract c user=cfo", "return b user=bob to=c"];
+    for (text, undo) in [&text, &guarded].into_iter().flat_map(|it| undos.map(|undo| (it, undo))) {
         for (word, paid) in [("reject", "5"), ("approve", "50")] {
-            let mut family = Family::of(&text, IDLE);
+            let mut family = Family::of(text, IDLE);
             family.caller(&format!(
                 "start by=ines $amount=5 $wanted=50; complete c user=cfo; {undo}"
             ));

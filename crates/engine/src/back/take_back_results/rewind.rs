@@ -49,7 +49,7 @@ pub(super) fn counts_rounds(ctx: &Ctx<'_>, undone: &[&Visit], name: &str) -> boo
     !counting.is_empty() && steps.all(|it| !ctx.model.is_main(it.element) || follows_no(it))
 }
 
-/// What scripts have granted behind a yes that a line has read, if the family has guards. After another answer the new
+/// What scripts have granted behind a yes that a line has read. After another answer the new
 /// way may pass them by, and would go on with the grant of an undone approval. A count is no grant.
 pub(super) fn grants(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier {
     let is_grant = |step: &&Visit| {
@@ -61,7 +61,7 @@ pub(super) fn grants(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earl
     };
     let steps = undone.iter().copied().filter(is_grant);
     let granted = Vec::from_iter(steps.flat_map(|it| levels::results(ctx, it)));
-    if granted.is_empty() || !calls::has_guards(ctx) {
+    if granted.is_empty() {
         return Earlier::new();
     }
     let mut values = before(ctx, undone);
