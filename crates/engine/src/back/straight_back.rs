@@ -73,14 +73,7 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         && !choices::has_outdated_lines(ctx, branch, &plan.between[0]);
     if let Some(why) = (!keeps_work).then(|| obstacle(ctx, branch, &plan, target)).flatten() {
         warn(ctx, target, &why);
-        let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
-        let results = match ctx.state().account().went_back_by_itself() {
-            true => take_back_results::of(ctx, between.map(|it| it.1), &[]),
-            false => {
-                take_back_results::flags(ctx, between.map(|it| it.1), (BackKind::Return, element))
-            }
-        };
-        results.give(ctx, &[]);
+        take_back_way(ctx, (branch, element), &plan);
         return false;
     }
     ctx.emit(WentStraightBack { branch });
@@ -95,6 +88,19 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     }
     ctx.push(Move::Enter { branch, element: target });
     true
+}
+
+/// Takes back the results of a kept way that is to be walked again.
+fn take_back_way(ctx: &mut Ctx<'_>, (branch, node): (LocalId, ElementIndex), plan: &StraightBack) {
+    let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
+    let between = Vec::from_iter(between.map(|it| it.1));
+    let is_refused = !is_approval(ctx.state().decision_of(branch));
+    let grants = is_refused.then(|| take_back_results::refused_grants(ctx, &between, node));
+    let results = match ctx.state().account().went_back_by_itself() {
+        true => take_back_results::of(ctx, between.into_iter(), &[]),
+        false => take_back_results::flags(ctx, between.into_iter(), (BackKind::Return, node)),
+    };
+    [results].into_iter().chain(grants).for_each(|it| it.give(ctx, &[]));
 }
 
 /// The reason if the task has set a variable that the way behind it had set anew.

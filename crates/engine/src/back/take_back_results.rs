@@ -67,7 +67,12 @@ pub(super) fn flags<'v>(
     given_back_with(ctx, values, |name, _| rewound.keys().any(|it| &*it.1 == name))
 }
 
-/// The same for the move of an administrator. That keeps all but what was set for a later stage.
+/// What the undone yes of a node has granted, now that the node has refused. That goes back even if it is guarded.
+pub(super) fn refused_grants(ctx: &Ctx<'_>, undone: &[&Visit], node: ElementIndex) -> GivenBack {
+    given_back_with(ctx, rewind::grants(ctx, undone, node), |_, _| true)
+}
+
+/// The move of an administrator keeps all but what was set for a later stage.
 pub(super) fn of_later_stages<'v>(
     ctx: &'v Ctx<'_>,
     undone: impl Iterator<Item = &'v Visit>,

@@ -47,3 +47,36 @@ fn a_second_change_order_needs_its_own_yes() {
         assert_eq!([family.state(), value(&family, "amount")], ["pay", "500"], "{guard}");
     }
 }
+
+/// Behind the CFO's yes, a script sets the amount. After a reject, the request goes on without it.
+fn granting(guarded: &str, grant: &str) -> Family {
+    let text = format!(
+        "start s -> c\nuser c who=cfo +guarded={guarded} -> x
+        xor x -> b [= decision = \"reject\"], k default\n{}\nuser b who=bob -> pay\n{PAY}",
+        script("k", "amount", grant, "b")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $amount=5 $extra=50; complete c user=cfo");
+    family
+}
+
+#[test]
+fn a_grant_that_adds_to_the_amount_is_given_once_or_not_at_all() {
+    for way in ["replay", "straight_back"] {
+        for (word, paid) in [("reject", "5"), ("approve", "55")] {
+            let mut family = granting("extra", "amount + extra");
+            family.caller(&format!("return b user=bob to=c resubmit={way}"));
+            family.caller(&format!("complete c user=cfo decision={word}; complete b user=bob"));
+            assert_eq!([family.state(), value(&family, "amount")], ["pay", paid], "{way}");
+        }
+    }
+}
+
+#[test]
+fn a_guard_who_refuses_what_the_own_yes_has_granted_takes_it_back() {
+    for (word, paid) in [("reject", "5"), ("approve", "50")] {
+        let mut family = granting("amount,extra", "extra");
+        family.caller(&format!("complete c user=cfo decision={word}; complete b user=bob"));
+        assert_eq!([family.state(), value(&family, "amount")], ["pay", paid]);
+    }
+}

@@ -1,7 +1,10 @@
 //! A retract, or a return to an earlier level of a chain, begins no new round: the loop goes back with it. Its index,
 //! item and total belong together, so either all go back or none. What an undone approval has granted goes back too.
 
+use std::sync::Arc;
+
 use bpmn::ElementIndex;
+use expr::Value;
 
 use super::{Earlier, before, before_writes, has_written};
 use crate::account::{Point, calls, can_approve, levels, rests};
@@ -65,8 +68,20 @@ pub(super) fn grants(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earl
         return Earlier::new();
     }
     let mut values = before(ctx, undone);
-    values.retain(|(_, name), _| granted.contains(name) && !ctx.model.grows(name));
+    values.retain(|(_, name), _| granted.contains(name));
+    // A total belongs with the index of its loop, and with the work that it records.
+    let mut results = undone.iter().flat_map(|it| levels::results(ctx, it));
+    let has_only_sums = undone.iter().all(|it| it.left == 0 || !calls::sends(ctx, it.element))
+        && results.all(|name| !ctx.model.grows(&name) || is_sum(ctx, &values, &name));
+    values.retain(|(_, name), _| has_only_sums || !ctx.model.grows(name));
     values
+}
+
+/// True for a number among these values that grows by another variable, as `amount + extra` does.
+fn is_sum(ctx: &Ctx<'_>, values: &Earlier, name: &Arc<str>) -> bool {
+    let mut read = ctx.model.building_on(name).into_iter().flat_map(|it| ctx.model.read_by(it.1));
+    values.iter().any(|(it, before)| it.1 == *name && matches!(before, Some(Value::Number(_))))
+        && read.any(|it| it != name)
 }
 
 /// The values that chose the first of some levels, also if a worker has chosen the next. A round that has paid stays.
