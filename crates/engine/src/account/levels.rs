@@ -7,23 +7,31 @@ use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind};
 
-use super::{Point, called, calls, can_reach, choices, way};
+use super::{Point, called, calls, can_reach, choices, reach_until, way};
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
-use crate::instance::Visit;
+use crate::data::evaluate::DECISIONS;
+use crate::instance::{DECISION, Visit};
 use crate::is_yes;
 use crate::key::Key;
 
 /// True if a step has changed a variable to choose the next level behind some of these visits: their people, or, behind
-/// a guard in a request to which nobody has said no, the lines of the loop.
+/// a guard in a request to which nobody has said no, the lines of a loop that leaves out the initiator's task.
 pub(crate) fn is_chosen_by(ctx: &Ctx<'_>, way: &[&Visit], step: &Visit, name: &str) -> bool {
     let mut decided =
         Vec::from_iter(way.iter().filter(|it| it.gave <= step.gave && is_decided(it)));
     decided.sort_by_key(|it| it.gave);
     let is_by_lines = |node: ElementIndex| {
         let mut standing = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+        let is_draft = |at: Point| {
+            let visits = way.iter().filter(|it| it.element == at.element() && it.element != node);
+            let mut people = visits.flat_map(|it| &it.done).flat_map(|it| &it.handlers);
+            people.any(|it| ctx.state().initiator() == Some(it))
+        };
         !rules_of(ctx, node).guarded.is_empty()
             && ctx.model.builds_on(name)
+            && reach_until(ctx.model.definition(), [Point::Out(step.element)], is_draft)
+                .contains(&Point::In(node))
             && standing.all(|it| it.gave > step.gave || has_said_yes(ctx, it))
     };
     let mut agreed = decided.into_iter().rev().take_while(|it| has_said_yes(ctx, it));
@@ -92,8 +100,12 @@ pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) 
     let has_items = |count: &Arc<str>| {
         let mut read = model.building_on(count).into_iter().flat_map(|it| model.read_by(it.1));
         let chosen = model.made_of(count);
-        (is_item(count) && read.any(|it| it != count))
-            || made.iter().any(|it| it != count && chosen.contains(&**it) && is_item(it))
+        // A log of the levels and their words collects no item.
+        let is_collected = |it: &str| is_item(it) && ![DECISION, DECISIONS, count].contains(&it);
+        (is_item(count) && read.any(|it| is_collected(it)))
+            || made
+                .iter()
+                .any(|it| !model.builds_on(it) && chosen.contains(&**it) && is_collected(it))
             || chosen.iter().any(|it| choices::concerns(ctx, node, it, false))
     };
     entered.flat_map(|it| changed_at(ctx, it)).any(|it| is_item(it))

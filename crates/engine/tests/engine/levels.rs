@@ -225,3 +225,15 @@ fn a_fork_that_is_done_again_does_not_fall_back_into_its_earlier_rounds() {
     family.caller("complete f user=fay $amount=900; complete a user=ann; complete l user=law");
     assert_eq!(family.state(), "f");
 }
+
+#[test]
+fn a_log_of_the_levels_does_not_end_the_chain() {
+    for entry in ["level", "decision", "decisions.a"] {
+        let log = script("t", "log", &format!("append(log, {entry})"), "n");
+        let mut family = Family::of(&two_levels("t", &log), IDLE);
+        family.caller("start by=ines $level=1 $amount=100 $log=[]; complete a user=max");
+        family.caller("complete a user=dora $amount=900; complete a user=max");
+        family.caller("complete a user=dora");
+        assert_eq!(family.state(), "pay", "{entry}");
+    }
+}
