@@ -3,6 +3,10 @@
 //! It must depend on nothing but the entries and the rows that they met: not on how entries were grouped,
 //! on caches, on restarts, or on the order of the writes of one entry. Replicas of two releases compare it,
 //! so the way it is computed never changes.
+//!
+//! Raft makes logs equal, not rows. Each replica judges only itself: a leader's checksum in the log would let a
+//! faulty leader stop all followers, and a full scan would read everything. A replica that differs is not
+//! repaired, so the evidence stays.
 
 use crate::keys::{PREFIX_BYTES, table};
 

@@ -346,13 +346,17 @@ fn is_ad_hoc(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 
 /// True if the flow has gone past a node of its main way, or has skipped it.
 pub(super) fn is_left_out(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    ctx.model.is_main(node) && is_not_asked(ctx, node)
+}
+
+/// True if a node was skipped or not visited, and is not still to come.
+pub(super) fn is_not_asked(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let state = ctx.state();
     let is_skip = |it: &Visit| match &it.done {
         Some(done) => done.automatic == Some(Automatic::Skipped),
         None => it.left > 0 && it.called.is_empty() && it.region.is_none(),
     };
     let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
-    ctx.model.is_main(node)
-        && state.visits_that_stand().iter().all(|it| it.1.element != node || is_skip(it.1))
+    state.visits_that_stand().iter().all(|it| it.1.element != node || is_skip(it.1))
         && !still_to_come(ctx.model.definition(), &places).contains(&node)
 }

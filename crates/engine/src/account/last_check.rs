@@ -11,8 +11,8 @@ use bpmn::{ElementIndex, ElementKind};
 use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
-    elsewhere, handed_in, interrupted, locals, open_work, pays, recount, refusals, rests, tokens,
-    waivers, way,
+    elsewhere, handed_in, interrupted, locals, lost_events, open_work, pays, recount, refusals,
+    rests, tokens, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -26,6 +26,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let mut found = recount::unearned(ctx, to);
     found.extend(waivers::outdated(ctx, to));
     found.extend(dropped::owed(ctx));
+    found.extend(lost_events::owed(ctx, to));
     found.extend(earlier_rounds::lost_guards(ctx));
     if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
         found.extend(combined::owed_without_decisions(ctx, to));

@@ -36,6 +36,7 @@ pub(crate) mod elsewhere;
 pub(crate) mod open_work;
 pub(crate) mod debts;
 mod dropped;
+pub(crate) mod lost_events;
 pub(crate) mod objections;
 mod earlier_rounds;
 pub(crate) mod recount;

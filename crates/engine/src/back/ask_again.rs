@@ -248,6 +248,7 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
         && !undo::undoes(ctx, to)
         && account::reused::naming_people(ctx, to.branch, to.visit(ctx.state())).is_none()
         && event_branches::lost_say(ctx, to).is_none()
+        && !event_branches::has_say_between(ctx, to)
         && !account::interrupted::left_behind::was_left_by_event(ctx, to)
         && !take_back_results::skips_itself(ctx, to.branch, to.visit(ctx.state()).element)
         && !(turns && gone_out(ctx, to).is_some())

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind, Trigger};
+use bpmn::{ElementIndex, ElementKind};
 
 use super::target::Spot;
 use super::{leave, set_aside, undo};
 use crate::account::weight::{self, Weight};
-use crate::account::{Point, called, calls, choices, is_over, still_to_come};
+use crate::account::{Point, called, calls, choices, is_over, lost_events, still_to_come};
 use crate::ctx::Ctx;
 use crate::instance::{Instance, Place};
 use crate::is_refusal;
@@ -70,17 +70,34 @@ pub(super) fn lost_say(ctx: &Ctx<'_>, to: Spot) -> Option<ElementIndex> {
             .filter(|it| it.beside.is_some());
         firsts.filter_map(|it| it.path.first()).any(|it| {
             matches!(&ctx.element(it.element).kind, ElementKind::BoundaryEvent { catch, .. }
-                if catch.triggers.iter().any(|it| matches!(it, Trigger::Message { .. } | Trigger::Signal { .. })))
+                if lost_events::is_sent(&catch.triggers))
         })
     };
-    let may_pay =
-        || state.parent().is_some() || choices::all(ctx).any(|it| calls::leads_to_payment(ctx, it));
     let is_lost = |spot: &Spot| {
-        let element = spot.visit(state).element;
-        (objects(ctx, *spot) && (ctx.model.is_decisive_beside(element) || may_pay()))
+        holds_request(ctx, *spot)
             || (comes_from_outside(spot.branch) && leads_to_decider(ctx, *spot))
     };
     with(state, undone).into_iter().skip(own).find(is_lost).map(|it| it.visit(state).element)
+}
+
+/// True if going straight back from a visit would jump over an activity whose event has given somebody a say. The
+/// branch of that event ends with the return, and only the activity can start it again.
+pub(super) fn has_say_between(ctx: &Ctx<'_>, to: Spot) -> bool {
+    let state = ctx.state();
+    let last = state.branch(to.branch).path.len() - 1;
+    let mut passed = leave::visits_from(state, to.branch, to.index + 1);
+    passed.retain(|it| (it.branch, it.index) != (to.branch, last));
+    let own = passed.len();
+    let mut beside = with(state, passed).into_iter().skip(own);
+    beside.any(|it| holds_request(ctx, it) || leads_to_decider(ctx, it))
+}
+
+/// True for an objection beside the flow that stops the request or its payment.
+fn holds_request(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let state = ctx.state();
+    let may_pay =
+        || state.parent().is_some() || choices::all(ctx).any(|it| calls::leads_to_payment(ctx, it));
+    objects(ctx, spot) && (ctx.model.is_decisive_beside(spot.visit(state).element) || may_pay())
 }
 
 /// True if the result of a visit is no plain approval, or somebody has said so in its open task or in its call.

@@ -32,8 +32,8 @@ use super::set_aside::WayOut;
 use super::take_back_results;
 use super::target::{Candidate, Kind, Spot, open_task, targets};
 use super::{
-    earlier_people, leave, passed_joins, previous_signer, return_to_caller, set_aside,
-    straight_back, undo,
+    earlier_people, event_branches, leave, passed_joins, previous_signer, return_to_caller,
+    set_aside, straight_back, undo,
 };
 
 /// Code of the warning that a return only counts as a vote so far.
@@ -449,6 +449,8 @@ fn plan_straight_back(
         Some("what was done between the two nodes is undone")
     } else if passed_joins::has_joined_since(ctx.model, ctx.state(), spot) {
         Some("a branch that an event began was joined between the two nodes")
+    } else if event_branches::has_say_between(ctx, spot) {
+        Some("an event between the two nodes has led to another approver")
     } else if crate::account::reused::naming_people(ctx, spot.branch, spot.visit(ctx.state()))
         .is_some()
     {

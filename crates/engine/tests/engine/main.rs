@@ -24,6 +24,7 @@ mod hidden_words;
 mod later_rounds;
 mod levels;
 mod grants;
+mod lost_events;
 mod lost_refusals;
 mod words_of_files;
 mod answers_of_workers;

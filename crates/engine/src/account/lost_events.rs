@@ -1,0 +1,123 @@
+//! Nobody sends a message or a signal a second time. If the engine goes back by itself to before the wait for one, that
+//! wait may end in another way, for example by its timer. Whoever the event had led to is still owed.
+
+use bpmn::{ElementIndex, ElementKind, Trigger};
+
+use super::dropped::{self, OF_EARLIER_CALL};
+use super::recount::Retry;
+use super::{Entry, Point, calls, can_approve, can_reach, choices, waivers, way};
+use crate::approval::earlier_call::{self, Shared};
+use crate::ctx::Ctx;
+use crate::event::DebtKind;
+use crate::key::LocalId;
+
+/// An undone task or call, and the id of its debt.
+type Undone = (ElementIndex, u64);
+
+/// The debts for the tasks and calls behind such an event, before the work of a branch or before the end.
+pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
+    let (state, account) = (ctx.state(), ctx.state().account());
+    let undone = account.asked_again().filter_map(|node| {
+        let opened = account.opening(node).map(|it| it.at);
+        Some((node, opened.filter(|it| *it > account.submitted_at())?))
+    });
+    let mut found = behind(ctx, to, undone.collect(), |event| state.visits(event) > 0);
+    let of_earlier_call = |there: &Ctx<'_>, shared: Shared| {
+        let was_visited = |here: ElementIndex| {
+            earlier_call::same_node(ctx, here, there).is_some_and(|it| there.state().visits(it) > 0)
+        };
+        let nodes = choices::all(ctx).filter(|it| shared.round && was_visited(*it));
+        behind(ctx, to, nodes.map(|it| (it, OF_EARLIER_CALL)).collect(), was_visited)
+    };
+    found.extend(earlier_call::replaced(ctx, of_earlier_call).into_iter().flatten());
+    found
+}
+
+/// The debts for those of some nodes that are left out because an event has not come again.
+fn behind(
+    ctx: &Ctx<'_>,
+    to: Option<LocalId>,
+    mut undone: Vec<Undone>,
+    had_come: impl Fn(ElementIndex) -> bool,
+) -> Vec<Entry> {
+    let state = ctx.state();
+    undone.retain(|it| way::is_decision(ctx.element(it.0)) && ctx.model.speaks_for_request(it.0));
+    if undone.is_empty() {
+        return Vec::new();
+    }
+    let mut found = Vec::new();
+    for event in choices::all(ctx).filter(|it| had_come(*it)) {
+        let Some(wait) = Wait::of(ctx, event).filter(|it| it.is_in_vain(ctx, to)) else { continue };
+        let owed = undone.iter().filter(|(node, id)| {
+            wait.leads_to(ctx, *node)
+                && dropped::is_not_asked(ctx, *node)
+                && !state.account().is_passed_over_since(*node, *id)
+                && !waivers::covers(ctx, DebtKind::Decision, *id)
+        });
+        found.extend(owed.map(|&(node, id)| {
+            let (name, event) = (&ctx.element(node).id, &ctx.element(event).id);
+            let reason = format!(
+                "{name} was to be asked again after a change, and the event {event} that led there has not come again"
+            );
+            let entry = Entry::without_visit(DebtKind::Decision, state, node, id);
+            Entry { reason: Some(reason), retry: Some(Retry::Impossible), ..entry }
+        }));
+    }
+    found
+}
+
+/// The wait for a message or a signal that can end without it.
+struct Wait {
+    event: ElementIndex,
+    /// The activity or event-based gateway that waits. None for the process itself.
+    at: Option<ElementIndex>,
+}
+
+impl Wait {
+    fn of(ctx: &Ctx<'_>, event: ElementIndex) -> Option<Self> {
+        let (definition, element) = (ctx.model.definition(), ctx.element(event));
+        let gateway = || {
+            let mut before = element.incoming.iter().map(|it| definition.flow(*it).source);
+            before.find(|it| matches!(ctx.element(*it).kind, ElementKind::EventBasedGateway { .. }))
+        };
+        let at = match &element.kind {
+            ElementKind::BoundaryEvent { host, catch, .. } if is_sent(&catch.triggers) => {
+                Some(*host)
+            }
+            ElementKind::StartEvent(start) if is_sent(&start.triggers) => {
+                ctx.element(element.parent?).parent
+            }
+            ElementKind::CatchEvent(catch) if is_sent(&catch.triggers) => Some(gateway()?),
+            ElementKind::ReceiveTask { .. } => Some(gateway()?),
+            _ => return None,
+        };
+        Some(Self { event, at })
+    }
+
+    /// True if it has begun again without the event. While it lasts, that holds up only payments and the end.
+    fn is_in_vain(&self, ctx: &Ctx<'_>, to: Option<LocalId>) -> bool {
+        let (state, standing) = (ctx.state(), ctx.state().visits_that_stand());
+        let work = to.and_then(|it| state.branch(it).path.last());
+        let is_final = work.is_none_or(|it| calls::leads_to_payment(ctx, it.element));
+        let mut waits = standing.iter().filter(|it| Some(it.1.element) == self.at);
+        standing.iter().all(|it| it.1.element != self.event)
+            && (waits.any(|it| is_final || it.1.left > 0) || (is_final && self.at.is_none()))
+    }
+
+    /// True for a node on the way of the event. Lines may leave out one that lies on the other ways too.
+    fn leads_to(&self, ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+        let (definition, event) = (ctx.model.definition(), Point::Out(self.event));
+        let reaches = |from, wall| can_reach(definition, [from], wall).contains(&Point::In(node));
+        let own = ctx.element(self.event);
+        if matches!(own.kind, ElementKind::StartEvent(_)) {
+            return ctx.model.around(node).any(|it| Some(it) == own.parent);
+        }
+        let is_shared = self.at.is_some_and(|it| reaches(Point::In(it), Some(self.event)));
+        reaches(event, self.at) && !(is_shared && can_approve(definition, event, Some(node)))
+    }
+}
+
+/// True for an event that somebody has to send.
+pub(crate) fn is_sent(triggers: &[Trigger]) -> bool {
+    triggers.iter().any(|it| matches!(it, Trigger::Message { .. } | Trigger::Signal { .. }))
+}
