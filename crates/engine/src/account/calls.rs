@@ -44,7 +44,7 @@ use results::{elements, is_any_reached};
 pub(super) use unasked::is_guarded_by_callers;
 pub(super) use withheld::withheld;
 
-/// The id of the debt for values that were approved in a caller.
+/// The id of the debts for what a caller has approved, or has yet to decide.
 pub(crate) const OF_CALLERS: u64 = 0;
 
 /// True if a task or a rule of a called process, or of those that it calls, guards what it gets of a variable.

@@ -10,7 +10,7 @@ mod reasons;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Mode, SubProcessKind};
+use bpmn::{ElementIndex, ElementKind, Mode, SubProcessKind, Who};
 use expr::Value;
 
 use super::objections::{self, Called};
@@ -23,6 +23,7 @@ use crate::approval::lost_refusals::{is_going_back, is_retracted, is_undone_by_e
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::evaluate;
 use crate::event::{Automatic, BackKind, DebtKind, UndoneBy};
 use crate::instance::{Instance, Transition, Visit};
 use crate::model;
@@ -85,8 +86,9 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
             && !waivers::covers(ctx, DebtKind::Decision, id);
         let reason = (has_refused && names.is_empty()).then(|| {
             let id = &ctx.element(node).id;
+            let has = if state.decisions_gap() > 0 { "may have" } else { "has" };
             format!(
-                "{id} lacks the approval, because it has refused and was left out after a change"
+                "{id} lacks the approval, because it {has} refused and was left out after a change"
             )
         });
         let names = names.iter().map(ToString::to_string).collect();
@@ -131,7 +133,7 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
             let is_own =
                 |vote: &Transition| state.decisions().contains(vote) && is_last_word(ctx, vote);
             objections::unanswered_at(ctx, *node).iter().any(is_own)
-                || objections::may_have_forgotten(ctx, *node)
+                || (objections::may_have_forgotten(ctx, *node) && !is_correction(ctx, *node))
         };
         if account.has_refusal() && !it.ends_with_refusal && is_left_over() {
             (it.has_refusal, it.ends_with_refusal) = (true, true);
@@ -187,6 +189,16 @@ fn with_refusal(ctx: &Ctx<'_>, calls: Vec<Called>) -> Vec<(Called, bool)> {
         }
     }
     found.into_values().collect()
+}
+
+/// True for a task of the initiator. Her reject would have ended the request.
+fn is_correction(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let ElementKind::UserTask(task) = &ctx.element(node).kind else { return false };
+    let assignee = evaluate::text_unless_null(ctx, Instance::ROOT_BRANCH, task.assignee.as_ref());
+    match task.rules().participants.as_slice() {
+        [] => assignee.ok().flatten().is_some_and(|it| ctx.state().initiator() == Some(&it)),
+        all => all.iter().all(|it| it.who == Who::Initiator),
+    }
 }
 
 fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {

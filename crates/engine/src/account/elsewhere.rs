@@ -14,11 +14,11 @@ use super::{
     Entry, Point, called, calls, can_approve, can_reach, choices, has_effect, refusals, rests,
     still_to_come, tokens, waivers, way,
 };
-use crate::back::rules_of;
+use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::element::{compensation, waiting};
 use crate::event::{BranchStopped, DebtKind, TaskOrigin};
-use crate::instance::{ActivityState, Instance, Measure, Place, Stage, Visit};
+use crate::instance::{Activity, ActivityState, Instance, Measure, Place, Stage, Visit};
 use crate::key::LocalId;
 use crate::{approval, is_refusal};
 
@@ -223,6 +223,26 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     };
     others.reach.iter().any(|at| nodes.contains(&at.element()) || decides_before_fork(at))
         || refusals.iter().any(|it| it.may_be_read_at(ctx, &others.tokens, Some(&others.reach)))
+}
+
+/// The debt of a payment while a call that leads to it would have to wait. Nothing tells this instance when that ends.
+pub(super) fn of_callers(ctx: &Ctx<'_>, branch: LocalId) -> Option<Entry> {
+    fn would_wait(ctx: &Ctx<'_>) -> bool {
+        let read = |caller: &Ctx<'_>, call: &Activity| {
+            is_being_settled(caller, call.branch, call.element) || would_wait(caller)
+        };
+        calls::in_caller(ctx, read) == Some(true)
+    }
+    let state = ctx.state();
+    let (_, before) = state.branch(branch).path.split_last()?;
+    let spot = Spot { branch, index: before.len() };
+    // A waiver holds for one payment.
+    let waived = state.account().waived_at(DebtKind::Decision, calls::OF_CALLERS);
+    let reason = "a calling process has a refusal to settle, or a node to ask again";
+    (waived <= before.last().map(|it| it.gave) && would_wait(ctx)).then(|| Entry {
+        reason: Some(reason.to_owned()),
+        ..Entry::new(DebtKind::Decision, state, spot, calls::OF_CALLERS)
+    })
 }
 
 /// The nodes at which a temporary step is open that was not waived.

@@ -89,6 +89,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
         let mut beside = refusals::before_payment(ctx, branch);
         beside.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
         found.extend(beside);
+        found.extend(elsewhere::of_callers(ctx, branch));
     }
     found.retain(|it| super::concerns_handler(ctx.state(), branch, it));
     if found.is_empty() {
@@ -107,6 +108,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
         DebtKind::Value if [calls::OF_CALLERS, dropped::OF_EARLIER_CALL].contains(&it.id) => {
             can_approve(definition, here, None)
         }
+        DebtKind::Decision if it.id == calls::OF_CALLERS => can_approve(definition, here, None),
         _ => can_approve(definition, here, Some(it.element)),
     });
     found
@@ -211,11 +213,12 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
         if is_task && debt.retry.is_some() && dropped::is_left_out(ctx, debt.element) {
             return format!("reroute the instance to {node}, or skip this incident");
         }
-        let has_advice = debt.kind == DebtKind::Value && debt.retry.is_none();
-        let ways = if has_advice {
-            "then resolve this incident, or skip it"
-        } else {
-            "reroute the instance, or skip this incident"
+        let ways = match debt.kind {
+            DebtKind::Value if debt.retry.is_none() => "then resolve this incident, or skip it",
+            DebtKind::Decision if debt.id == calls::OF_CALLERS => {
+                "resolve this incident when that is done, or skip it"
+            }
+            _ => "reroute the instance, or skip this incident",
         };
         return ways.to_owned();
     }

@@ -25,6 +25,7 @@ mod later_rounds;
 mod levels;
 mod grants;
 mod lost_events;
+mod paying_calls;
 mod lost_refusals;
 mod words_of_files;
 mod answers_of_workers;

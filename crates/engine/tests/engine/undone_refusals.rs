@@ -422,3 +422,17 @@ fn the_value_that_comes_with_a_reject_is_refused_too() {
         }
     }
 }
+
+#[test]
+fn a_correction_of_the_initiator_is_not_owed_when_its_round_is_forgotten() {
+    let text = "start s -> f\nand f -> a, b\nuser a who=ann +guarded=amount -> x
+        xor x -> d [= decision = \"reject\"], j default\nuser d assignee==initiator -> a
+        user b who=bob +guarded=amount -> j\nand j -> z\nuser z who=zed -> e\nend e";
+    let mut family = Family::start(text, IDLE);
+    family.caller("complete a user=ann decision=reject; complete d user=ines");
+    for amount in [1, 2, 3, 4, 5, 6, 7, 7] {
+        family.caller("complete a user=ann; complete b user=bob");
+        family.caller(&format!("complete z user=zed $amount={amount}"));
+    }
+    assert_eq!(family.state(), "completed e");
+}

@@ -1,0 +1,62 @@
+//! A call that is running pays nothing while its caller has to decide again.
+
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const ADMIN: &str = "user=root groups=admin reason=r";
+
+/// Mia has approved. Pat prepares the payment in a called process, beside the task of Zed.
+fn beside_call(behind_zed: &str) -> Family {
+    let caller = format!(
+        "start s -> m\nuser m who=mia +guarded=amount -> f\nand f -> c, z\nCALL\nflow c -> j
+        user z who=zed back.outOfParallel=true -> {behind_zed}\nand j -> e\nend e"
+    );
+    let called = "start s -> p\nuser p who=pat -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(&caller, called);
+    family.members[0].may_stop = true;
+    family.caller("complete m user=mia");
+    family
+}
+
+/// Pat is done, and the payment has stopped. Returns the command that mends the incident.
+fn stopped(family: &mut Family) -> String {
+    says(&family.child("complete p user=pat"), "a calling process has");
+    format!("mend #{} {ADMIN}", family.members[1].instance.incidents().keys().next().unwrap())
+}
+
+fn pays(printed: &str) -> bool {
+    printed.contains("offer jobs pay")
+}
+
+#[test]
+fn a_payment_goes_out_only_when_the_undone_approval_is_given_again() {
+    let mut family = beside_call("j");
+    family.caller("return z user=zed to=m siblings=keep");
+    let mend = stopped(&mut family);
+    assert!(!pays(&family.child(&mend)));
+    family.caller("complete m user=mia; complete z user=zed");
+    let incident = *family.members[1].instance.incidents().keys().next().unwrap();
+    assert!(pays(&family.child(&format!("mend #{incident} {ADMIN}"))));
+}
+
+#[test]
+fn an_administrator_can_waive_that() {
+    let mut family = beside_call("j");
+    family.caller("return z user=zed to=initiator siblings=keep");
+    let mend = stopped(&mut family);
+    assert!(pays(&family.child(&format!("{mend} skip"))));
+}
+
+#[test]
+fn a_refusal_that_is_being_mended_stops_the_payment_too() {
+    let mut family = beside_call(
+        "x\nxor x -> d [= decision = \"reject\"], j default\nuser d assignee=ines -> z",
+    );
+    family.caller("complete z user=zed decision=reject");
+    stopped(&mut family);
+}
+
+#[test]
+fn a_first_decision_beside_the_call_is_not_waited_for() {
+    assert!(pays(&beside_call("j").child("complete p user=pat")));
+}
