@@ -16,22 +16,16 @@ use crate::is_yes;
 use crate::key::Key;
 
 /// True if a step has changed a variable to choose the next level behind some of these visits: their people, or, behind
-/// a guard in a request to which nobody has said no, the lines of a loop that leaves out the initiator's task.
+/// a guard in a request to which nobody has said no, the lines of the loop.
 pub(crate) fn is_chosen_by(ctx: &Ctx<'_>, way: &[&Visit], step: &Visit, name: &str) -> bool {
     let mut decided =
         Vec::from_iter(way.iter().filter(|it| it.gave <= step.gave && is_decided(it)));
     decided.sort_by_key(|it| it.gave);
     let is_by_lines = |node: ElementIndex| {
         let mut standing = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
-        let is_draft = |at: Point| {
-            let visits = way.iter().filter(|it| it.element == at.element() && it.element != node);
-            let mut people = visits.flat_map(|it| &it.done).flat_map(|it| &it.handlers);
-            people.any(|it| ctx.state().initiator() == Some(it))
-        };
         !rules_of(ctx, node).guarded.is_empty()
             && ctx.model.builds_on(name)
-            && reach_until(ctx.model.definition(), [Point::Out(step.element)], is_draft)
-                .contains(&Point::In(node))
+            && !is_rework(ctx, way, step, node)
             && standing.all(|it| it.gave > step.gave || has_said_yes(ctx, it))
     };
     let mut agreed = decided.into_iter().rev().take_while(|it| has_said_yes(ctx, it));
@@ -42,6 +36,19 @@ pub(crate) fn is_chosen_by(ctx: &Ctx<'_>, way: &[&Visit], step: &Visit, name: &s
             && leads_to(ctx, step, it.element)
             && !is_sent_back_beside(ctx, it.element)
     })
+}
+
+/// True if the lines behind a step lead to no other guard than a node, and to that only through the initiator's task.
+fn is_rework(ctx: &Ctx<'_>, way: &[&Visit], step: &Visit, node: ElementIndex) -> bool {
+    let is_draft = |at: Point| {
+        let visits = way.iter().filter(|it| it.element == at.element() && it.element != node);
+        let mut people = visits.flat_map(|it| &it.done).flat_map(|it| &it.handlers);
+        people.any(|it| ctx.state().initiator() == Some(it))
+    };
+    let (definition, from) = (ctx.model.definition(), [Point::Out(step.element)]);
+    let mut ahead = can_reach(definition, from, None).into_iter().map(Point::element);
+    ahead.all(|it| it == node || !choices::is_guard(ctx, it))
+        && !reach_until(definition, from, is_draft).contains(&Point::In(node))
 }
 
 /// The levels before a visit that counts. A loop over items has none.

@@ -1,14 +1,16 @@
 //! Nobody sends a message or a signal a second time. If the engine goes back by itself to before the wait for one, that
 //! wait may end in another way, for example by its timer. Whoever the event had led to is still owed.
 
-use bpmn::{ElementIndex, ElementKind, Trigger};
+use bpmn::{ElementIndex, ElementKind, Mode, Trigger};
 
 use super::dropped::{self, OF_EARLIER_CALL};
 use super::recount::Retry;
 use super::{Entry, Point, calls, can_approve, can_reach, choices, waivers, way};
 use crate::approval::earlier_call::{self, Shared};
+use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
+use crate::is_yes;
 use crate::key::LocalId;
 
 /// An undone task or call, and the id of its debt.
@@ -17,20 +19,32 @@ type Undone = (ElementIndex, u64);
 /// The debts for the tasks and calls behind such an event, before the work of a branch or before the end.
 pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let (state, account) = (ctx.state(), ctx.state().account());
-    let undone = account.asked_again().filter_map(|node| {
+    let undone = account.asked_again().filter(|it| !is_settled(ctx, *it)).filter_map(|node| {
         let opened = account.opening(node).map(|it| it.at);
         Some((node, opened.filter(|it| *it > account.submitted_at())?))
     });
     let mut found = behind(ctx, to, undone.collect(), |event| state.visits(event) > 0);
     let of_earlier_call = |there: &Ctx<'_>, shared: Shared| {
-        let was_visited = |here: ElementIndex| {
-            earlier_call::same_node(ctx, here, there).is_some_and(|it| there.state().visits(it) > 0)
+        let visited = |here: ElementIndex| {
+            earlier_call::same_node(ctx, here, there).filter(|it| there.state().visits(*it) > 0)
         };
-        let nodes = choices::all(ctx).filter(|it| shared.round && was_visited(*it));
-        behind(ctx, to, nodes.map(|it| (it, OF_EARLIER_CALL)).collect(), was_visited)
+        let nodes = choices::all(ctx)
+            .filter(|it| shared.round && visited(*it).is_some_and(|node| !is_settled(there, node)));
+        behind(ctx, to, nodes.map(|it| (it, OF_EARLIER_CALL)).collect(), |it| visited(it).is_some())
     };
     found.extend(earlier_call::replaced(ctx, of_earlier_call).into_iter().flatten());
     found
+}
+
+/// True for a task that guards nothing and needs one yes, if that was the last answer since it opened.
+fn is_settled(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let (state, rules) = (ctx.state(), rules_of(ctx, node));
+    let opened = state.account().opening(node).map_or(u64::MAX, |it| it.at);
+    let last = state.decisions().iter().rfind(|it| it.element == node && it.revision > opened);
+    rules.guarded.is_empty()
+        && rules.mode == Mode::Any
+        && state.ever_added_at(node).next().is_none()
+        && last.is_some_and(|it| it.decision.as_deref().is_none_or(is_yes))
 }
 
 /// The debts for those of some nodes that are left out because an event has not come again.

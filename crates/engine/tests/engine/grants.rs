@@ -80,3 +80,16 @@ fn a_guard_who_refuses_what_the_own_yes_has_granted_takes_it_back() {
         assert_eq!([family.state(), value(&family, "amount")], ["pay", paid]);
     }
 }
+
+#[test]
+fn a_sum_stays_if_what_it_has_added_is_cleared() {
+    let text = format!(
+        "start s -> c\nuser c who=cfo -> x\nxor x -> b [= decision = \"reject\"], k default
+        {}\nuser b who=bob -> z\nuser z who=zed -> pay\n{PAY}",
+        script("k", "amount", "amount + extra", "b")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $amount=5 $extra=50; complete c user=cfo");
+    family.caller("complete b user=bob $extra=0; return z user=zed to=c; complete c user=cfo");
+    assert_eq!(value(&family, "amount"), "55");
+}

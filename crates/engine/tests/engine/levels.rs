@@ -237,3 +237,17 @@ fn a_log_of_the_levels_does_not_end_the_chain() {
         assert_eq!(family.state(), "pay", "{entry}");
     }
 }
+
+#[test]
+fn a_task_of_the_initiator_between_the_levels_hides_none_of_them() {
+    let text = format!(
+        "start s -> d\nuser d who=ines -> x\nxor x -> a [= level = 1], b [= level = 2], e default
+        user a who=max +guarded=amount -> n\nuser b who=dora +guarded=amount -> n\n{}\nend e",
+        script("n", "level", "level + 1", "d")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $level=1 $amount=100; complete d user=ines; complete a user=max");
+    family.caller("complete d user=ines; return b user=dora to=a; complete a user=max");
+    family.caller("complete d user=ines");
+    assert_eq!(family.state(), "b");
+}

@@ -149,3 +149,12 @@ fn a_new_submit_owes_no_earlier_objection() {
     family.caller(&format!("return a user=max to=initiator; complete s user=ines; {SECOND_WALK}"));
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_query_that_was_answered_is_not_owed_again() {
+    let inside = "user a who=max +guarded=amount -> pe\nend pe
+        boundary m on=a message=objection -> q\nuser q who=ines -> a";
+    let mut family = changed_behind(inside, "complete q user=ines; complete a user=max");
+    family.caller("complete a user=max; complete z user=zed");
+    assert_eq!(family.state(), "pay");
+}

@@ -9,7 +9,7 @@ use expr::Value;
 use super::{Earlier, before, before_writes, has_written};
 use crate::account::{Point, calls, can_approve, levels, rests};
 use crate::ctx::Ctx;
-use crate::instance::{Visit, is_digest};
+use crate::instance::{DECISION, Visit, is_digest};
 
 /// The values from before these visits, if a person goes back.
 pub(super) fn of(ctx: &Ctx<'_>, undone: &[&Visit], is_retract: bool) -> Earlier {
@@ -69,16 +69,20 @@ pub(super) fn grants(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earl
     }
     let mut values = before(ctx, undone);
     values.retain(|(_, name), _| granted.contains(name));
-    // A total belongs with the index of its loop, and with the work that it records.
-    let mut results = undone.iter().flat_map(|it| levels::results(ctx, it));
+    // A total belongs with the index of its loop, with what it has added, and with the work that it records.
+    let since = undone.iter().copied().filter(is_grant).map(|it| it.gave).min().unwrap_or(0);
+    let fits = |name: &Arc<str>| match values.keys().any(|it| it.1 == *name) {
+        true => !ctx.model.grows(name) || is_sum(ctx, name, &values),
+        false => &**name == DECISION || ctx.model.choosing_by(name).is_empty(),
+    };
     let has_only_sums = undone.iter().all(|it| it.left == 0 || !calls::sends(ctx, it.element))
-        && results.all(|name| !ctx.model.grows(&name) || is_sum(ctx, &values, &name));
+        && ctx.state().changed_since(since).all(fits);
     values.retain(|(_, name), _| has_only_sums || !ctx.model.grows(name));
     values
 }
 
 /// True for a number among these values that grows by another variable, as `amount + extra` does.
-fn is_sum(ctx: &Ctx<'_>, values: &Earlier, name: &Arc<str>) -> bool {
+fn is_sum(ctx: &Ctx<'_>, name: &Arc<str>, values: &Earlier) -> bool {
     let mut read = ctx.model.building_on(name).into_iter().flat_map(|it| ctx.model.read_by(it.1));
     values.iter().any(|(it, before)| it.1 == *name && matches!(before, Some(Value::Number(_))))
         && read.any(|it| it != name)
