@@ -1954,6 +1954,8 @@ public final class Api {
      *     <code>approve</code> for each that approves.
      * @param otherFields What the holder may do with all other fields. One of: read, write, hidden,
      *     required. May be null.
+     * @param otherWords Decisions besides <code>approve</code> and <code>reject</code> that the file names
+     *     for its people, and that it takes.
      * @param owed What the instance lacks before it may end as approved, besides its open work items.
      * @param position Log position at which the answer is true. May be null.
      * @param signatureFor Decisions that need a signature; <code>*</code> stands for each, and
@@ -1970,6 +1972,7 @@ public final class Api {
             List<Field> fields,
             List<String> opinionFor,
             String otherFields,
+            List<String> otherWords,
             List<Debt> owed,
             Position position,
             List<String> signatureFor,
@@ -5145,6 +5148,7 @@ public final class Api {
      * @param opinionFor Decisions that need an opinion, as in GetTask.
      * @param otherFields What they may do with all other fields. One of: read, write, hidden, required.
      *     May be null.
+     * @param otherWords Further decisions, as in GetTask.
      * @param people Who may act: its holder, or its candidates with the members of its groups; at most
      *     100.
      * @param reasonRequired True if a return needs a reason.
@@ -5162,6 +5166,7 @@ public final class Api {
             String node,
             List<String> opinionFor,
             String otherFields,
+            List<String> otherWords,
             List<String> people,
             boolean reasonRequired,
             List<ReturnTarget> returnTargets,
