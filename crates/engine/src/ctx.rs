@@ -317,6 +317,11 @@ impl<'a> Ctx<'a> {
         self.todo.push(next);
     }
 
+    /// Adds a move that comes after all others on the list.
+    pub(crate) fn push_last(&mut self, next: Move) {
+        self.todo.insert(0, next);
+    }
+
     /// Does work that starts several branches. The first of them moves first.
     pub(crate) fn in_order(&mut self, work: impl FnOnce(&mut Self)) {
         let before = self.todo.len();

@@ -45,8 +45,9 @@ pub(crate) fn run(ctx: &mut Ctx<'_>, effects: &mut Watch<'_>) -> Result<(), Reje
         back::take_back_outdated(ctx, None);
         let went_back = back::go_back_if_due(ctx)?;
         if went_back.is_some() || !held.is_empty() {
-            let goes_on = held.drain(..).rev().filter(|it| Some(it.branch()) != went_back);
-            goes_on.for_each(|next| ctx.push(next));
+            // Their work waits for a node that is asked again only once a token is on its way there.
+            let goes_on = held.drain(..).filter(|it| Some(it.branch()) != went_back);
+            goes_on.for_each(|next| ctx.push_last(next));
             continue;
         }
         if !check_joins::settle(ctx) {

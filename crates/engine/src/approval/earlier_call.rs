@@ -196,12 +196,17 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
     }
     let earlier =
         Earlier::of(ctx).filter(|it| it.is_same_round || it.is_retracted).unwrap_or_default();
-    let stays =
-        |it: &AddedApprover| !it.is_waived && (earlier.is_same_round || it.approved_at.is_none());
+    let stays = |it: &AddedApprover| {
+        !it.is_waived
+            && (earlier.is_same_round || it.approved_at.is_none())
+            && ctx.state().ever_added_at(node).all(|own| own.person != it.person)
+    };
     let read = |there: &Ctx<'_>| {
         let node = same_node(ctx, node, there)?;
-        there.state().account().opening(node)?;
-        Some(Vec::from_iter(there.state().ever_added_at(node).filter(stays)))
+        // A temporary step before the node is no opening.
+        let mut added = there.state().ever_added_at(node).peekable();
+        let has_come = there.state().account().opening(node).is_some() || added.peek().is_some();
+        has_come.then(|| Vec::from_iter(added.filter(stays)))
     };
     earlier.instances.iter().find_map(|it| called::inside(ctx, *it, read)?).unwrap_or_default()
 }

@@ -308,3 +308,16 @@ fn a_flag_spares_no_guard_if_the_earlier_instance_is_gone() {
     family.caller("complete fix user=ines $amount=90000");
     goes_on(&family, false);
 }
+
+#[test]
+fn whoever_was_added_to_a_temporary_step_is_owed_in_the_next_call() {
+    let called = "start s -> a\nuser a who=ann -> g\nuser g who=cfo +guarded=amount -> e\nend e";
+    let mut family = Family::start("start s -> c\nCALL\nflow c -> e\nend e", called);
+    family.child("insert before=g who=tom user=ann; complete a user=ann");
+    family.child("add g user=tom who=law at=before");
+    family.caller("set $amount=9000");
+    family.child("complete a user=ann; complete g user=tom; complete g user=cfo");
+    assert_eq!(family.state(), "c");
+    family.child("complete g user=law");
+    assert_eq!(family.state(), "completed e");
+}

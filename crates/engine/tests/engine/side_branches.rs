@@ -297,3 +297,20 @@ fn nothing_is_paid_while_a_reject_beside_the_flow_is_under_way() {
         assert!(family.caller("complete-job pay").starts_with('!'), "{audit}");
     }
 }
+
+#[test]
+fn work_that_comes_with_a_change_waits_for_a_guard_in_an_event_sub_process() {
+    for work in ["throw w message=payout key=1 -> e", "job w -> e"] {
+        let text = format!(
+            "start s -> z\nuser z who=zed -> w\n{work}\nend e outcome=ok\nsub ev event {{
+            start es condition==amount>1000 keep -> g\nuser g who=cfo +guarded=amount -> ee
+            end ee outcome=checked\n}}"
+        );
+        let mut family = Family::of(&text, "start s -> e\nend e");
+        family.caller("start by=ines $amount=5000; complete g user=cfo");
+        let printed = family.caller("complete z user=zed $amount=9000");
+        assert!(!printed.contains("> "), "{printed}");
+        assert_eq!(family.state(), "w, g");
+        says(&family.caller("complete g user=cfo"), "> ");
+    }
+}
