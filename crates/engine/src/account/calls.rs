@@ -10,7 +10,7 @@ mod withheld;
 mod unasked;
 mod other_people;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
@@ -439,7 +439,28 @@ fn at_stake(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<Arc<str>> {
     let fields = ctx.model.definition().form.iter().filter(|it| !it.later);
     let seen = ctx.state().variables_seen(branch).into_keys();
     let named = ctx.model.guarded().iter().filter(|it| *it != EVERY);
-    seen.chain(fields.map(|it| &it.name).chain(named).map(|it| it.as_str().into())).collect()
+    let own = seen.chain(fields.map(|it| &it.name).chain(named).map(|it| it.as_str().into()));
+    own.chain(left_empty_in_calls(ctx)).collect()
+}
+
+/// Those that had no value in the last instance of a finished call with guards.
+fn left_empty_in_calls(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
+    if !ctx.model.has_calls() {
+        return Vec::new();
+    }
+    let empty = |there: &Ctx<'_>| {
+        let mut names = at_stake(there, Instance::ROOT_BRANCH);
+        names.retain(|it| there.state().variable(Instance::ROOT_BRANCH, it).is_none());
+        names
+    };
+    let visits = ctx.state().visits_that_stand().into_iter().filter(|it| it.1.left > 0);
+    let last = visits.filter_map(|(_, it)| Some((it.element, *it.called.last()?)));
+    let calls = BTreeMap::from_iter(last).into_iter().filter(|it| has_guards_below(ctx, it.0));
+    let found = calls.flat_map(|(call, child)| {
+        let inner = called::inside(ctx, child, empty).into_iter().flatten();
+        inner.filter_map(move |it| names::outer_name(ctx.model, call, &it).map(Into::into))
+    });
+    found.collect()
 }
 
 /// The variables that approvals guard on the way to a branch, or anywhere. Against a new submit, a node

@@ -95,8 +95,8 @@ pub(super) fn before(ctx: &Ctx<'_>, spot: Spot) -> Vec<Spot> {
     found
 }
 
-/// True if a round of a node has values of its own, as with one invoice after the other. A worker or a count has chosen
-/// them, a script has collected them, or a person has entered them for further work.
+/// True if a round of a node has values of its own, as with one invoice after the other. A worker has chosen them, a
+/// count has chosen guarded ones, a script has collected them, or a person has entered them for further work.
 pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) -> bool {
     let (model, is_item) = (ctx.model, |name: &str| !chooses_people(ctx, node, name));
     let others =
@@ -106,14 +106,10 @@ pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) 
     let made = BTreeSet::from_iter(round.iter().flat_map(|it| results(ctx, it)));
     let has_items = |count: &Arc<str>| {
         let mut read = model.building_on(count).into_iter().flat_map(|it| model.read_by(it.1));
-        let chosen = model.made_of(count);
         // A log of the levels and their words collects no item.
         let is_collected = |it: &str| is_item(it) && ![DECISION, DECISIONS, count].contains(&it);
         (is_item(count) && read.any(|it| is_collected(it)))
-            || made
-                .iter()
-                .any(|it| !model.builds_on(it) && chosen.contains(&**it) && is_collected(it))
-            || chosen.iter().any(|it| choices::concerns(ctx, node, it, false))
+            || model.made_of(count).iter().any(|it| choices::concerns(ctx, node, it, false))
     };
     entered.flat_map(|it| changed_at(ctx, it)).any(|it| is_item(it))
         || made.iter().filter(|it| model.grows(it)).any(has_items)

@@ -251,3 +251,13 @@ fn a_task_of_the_initiator_between_the_levels_hides_none_of_them() {
     family.caller("complete d user=ines");
     assert_eq!(family.state(), "b");
 }
+
+#[test]
+fn a_flag_or_a_limit_of_each_level_does_not_end_the_chain() {
+    for (name, formula) in [("more", "level + 1 != 3"), ("limit", "[10, 1000][level]")] {
+        let mut family = of_two("t", &script("t", name, formula, "n"));
+        family.caller("complete a user=dora $amount=900; complete a user=max");
+        family.caller("complete a user=dora");
+        assert_eq!(family.state(), "pay", "{name}");
+    }
+}

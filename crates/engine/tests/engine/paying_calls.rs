@@ -1,7 +1,8 @@
-//! A call that is running pays nothing while its caller has to decide again.
+//! A call that is running pays only what its callers have approved, and nothing while they decide again.
 
 use crate::one_account::Family;
 use crate::owed_people::says;
+use crate::support::model;
 
 const ADMIN: &str = "user=root groups=admin reason=r";
 
@@ -59,4 +60,19 @@ fn a_refusal_that_is_being_mended_stops_the_payment_too() {
 #[test]
 fn a_first_decision_beside_the_call_is_not_waited_for() {
     assert!(pays(&beside_call("j").child("complete p user=pat")));
+}
+
+#[test]
+fn it_pays_no_first_value_that_an_earlier_call_has_guarded() {
+    let caller = "start s -> c\nCALL\nflow c -> i\nflow i -> e\nend e
+        <callActivity id='i'><extensionElements><zeebe:calledElement processId='inner'/>\
+        </extensionElements></callActivity>";
+    let mut family =
+        Family::start(caller, "start s -> m\nuser m who=mia +guarded=iban -> e\nend e");
+    let paying = model("start s -> p\nuser p who=pat -> pay\njob pay pays=true -> e\nend e");
+    family.members[0].library.inner = Some(paying);
+    family.caller("deploy inner=1");
+    family.child("complete m user=mia");
+    says(&family.child("complete p user=pat $iban=B"), "FIELD_NOT_ALLOWED");
+    assert!(pays(&family.child("complete p user=pat $note=B")));
 }

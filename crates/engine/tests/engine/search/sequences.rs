@@ -318,7 +318,7 @@ fn somebody_who_was_taken_out_of_one_task_may_be_asked_in_another_of_its_node() 
 #[test]
 fn a_decision_in_a_branch_that_has_joined_ends_the_waiver_of_its_node() {
     leads_to(
-        &["a", "pay"],
+        &["pay", "a"],
         "fork, guarded",
         "start by=ines $amount=100
          reroute to=a from=b siblings=keep user=root groups=admin reason=search
