@@ -93,3 +93,16 @@ fn a_sum_stays_if_what_it_has_added_is_cleared() {
     family.caller("complete b user=bob $extra=0; return z user=zed to=c; complete c user=cfo");
     assert_eq!(value(&family, "amount"), "55");
 }
+
+#[test]
+fn a_flag_for_later_lines_keeps_no_sum() {
+    let text = format!(
+        "start s -> c\nuser c who=cfo -> x\nxor x -> b [= decision = \"reject\"], k default\n{}
+        user b who=bob -> y\nxor y -> pay [= urgent], z default\nuser z who=zed -> pay\n{PAY}",
+        script("k", "amount", "amount + extra", "b")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $amount=5 $extra=50 $urgent=true; complete c user=cfo");
+    family.caller("complete b user=bob $urgent=false; return z user=zed to=c; complete c user=cfo");
+    assert_eq!(value(&family, "amount"), "55");
+}
