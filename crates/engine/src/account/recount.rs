@@ -353,13 +353,25 @@ impl<'c, 'a> Recount<'c, 'a> {
         self.count.results.get(name).cloned().or_else(|| self.is_count(name).then(Names::new))
     }
 
+    /// The level of a chain is made of itself alone, so nobody could guard its source. It counts as made of all
+    /// variables, unless it is set to begin again.
+    fn behind_level(&self, write: &Write<'_>) -> Option<Names> {
+        let (model, name) = (self.ctx.model, write.name);
+        let steps = model.building_on(name);
+        let is_level = !steps.is_empty()
+            && steps.iter().flat_map(|it| model.read_by(it.1)).all(|it| it == name)
+            && model.grows(name)
+            && self.history.first_of(name) != Some(&self.history.value_at(name, write.at + 1));
+        is_level.then(|| self.ctx.state().variables().into_keys().collect())
+    }
+
     /// The result that a person has replaced, for the present values.
     fn overwritten(
         &self,
         write: &Write<'_>,
         known: Option<(Value, Cause)>,
     ) -> Option<(Value, Cause)> {
-        let sources = self.sources_of(write.name)?;
+        let sources = self.behind_level(write).or_else(|| self.sources_of(write.name))?;
         let anew = self.makers.get(write.name).and_then(|spot| {
             let element = spot.visit(self.ctx.state()).element;
             computed::anew(self.ctx, spot.branch, element, &self.count.over(&Variables::new()))

@@ -261,3 +261,24 @@ fn a_flag_or_a_limit_of_each_level_does_not_end_the_chain() {
         assert_eq!(family.state(), "pay", "{name}");
     }
 }
+
+#[test]
+fn nobody_passes_a_level_by_writing_its_number() {
+    for acts in
+        ["complete a user=max $level=3", "complete a user=max $level=2; complete a user=ceo"]
+    {
+        let mut family = chain(50_000);
+        family.members[0].may_stop = true;
+        family.caller(&format!("{acts}; complete f user=fay"));
+        says(&family.state(), "level was overwritten");
+    }
+}
+
+#[test]
+fn a_correction_may_begin_the_chain_again() {
+    let mend = "xor y -> k [= decision = \"reject\"], n default\nuser k who=clerk -> a";
+    let mut family = of_two("y", mend);
+    family.caller("complete a user=dora decision=reject; complete k user=clerk $level=1");
+    family.caller("complete a user=max; complete a user=dora");
+    assert_eq!(family.state(), "pay");
+}
