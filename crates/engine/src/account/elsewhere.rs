@@ -18,7 +18,7 @@ use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::element::{compensation, waiting};
 use crate::event::{BranchStopped, DebtKind, TaskOrigin};
-use crate::instance::{Activity, ActivityState, Instance, Measure, Place, Stage, Visit};
+use crate::instance::{ActivityState, Instance, Measure, Place, Stage, Visit};
 use crate::key::LocalId;
 use crate::{approval, is_refusal};
 
@@ -227,22 +227,28 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
 
 /// The debt of a payment while a call that leads to it would have to wait. Nothing tells this instance when that ends.
 pub(super) fn of_callers(ctx: &Ctx<'_>, branch: LocalId) -> Option<Entry> {
-    fn would_wait(ctx: &Ctx<'_>) -> bool {
-        let read = |caller: &Ctx<'_>, call: &Activity| {
-            is_being_settled(caller, call.branch, call.element) || would_wait(caller)
-        };
-        calls::in_caller(ctx, read) == Some(true)
+    /// The nearest such caller, and where it is.
+    fn waiting(ctx: &Ctx<'_>) -> Option<String> {
+        calls::in_caller(ctx, |caller, call| {
+            if !is_being_settled(caller, call.branch, call.element) {
+                return waiting(caller);
+            }
+            let mut nodes = caller.state().current_nodes();
+            nodes.retain(|it| *it != call.element);
+            let ids = Vec::from_iter(nodes.into_iter().map(|it| caller.element(it).id.as_str()));
+            Some(format!("{}, now at {}", caller.state().definition().key, ids.join(", ")))
+        })?
     }
     let state = ctx.state();
     let (_, before) = state.branch(branch).path.split_last()?;
     let spot = Spot { branch, index: before.len() };
     // A waiver holds for one payment.
     let waived = state.account().waived_at(DebtKind::Decision, calls::OF_CALLERS);
-    let reason = "a calling process has a refusal to settle, or a node to ask again";
-    (waived <= before.last().map(|it| it.gave) && would_wait(ctx)).then(|| Entry {
-        reason: Some(reason.to_owned()),
-        ..Entry::new(DebtKind::Decision, state, spot, calls::OF_CALLERS)
-    })
+    let caller = waiting(ctx).filter(|_| waived <= before.last().map(|it| it.gave))?;
+    let reason =
+        format!("a calling process has a refusal to settle, or a node to ask again ({caller})");
+    let entry = Entry::new(DebtKind::Decision, state, spot, calls::OF_CALLERS);
+    Some(Entry { reason: Some(reason), ..entry })
 }
 
 /// The nodes at which a temporary step is open that was not waived.

@@ -227,8 +227,8 @@ impl<'c, 'a> Recount<'c, 'a> {
             moments.push((visit.gave.max(visit.left), 2, Moment::Chooses(spot)));
         }
         moments.extend(writes.map(|(at, it)| (at, 3, Moment::Writes(it))));
-        let left = self.left_by_undone_jobs().into_iter();
-        moments.extend(left.map(|it| (state.changed_at(it), 4, Moment::IsLeft(it))));
+        let left = self.left_by_undone_jobs();
+        moments.extend(left.iter().map(|it| (state.changed_at(it), 4, Moment::IsLeft(it))));
         moments.extend(self.forgotten.as_ref().map(|it| (it.at, 4, Moment::Forgets)));
         moments.sort_by_key(|it| (it.0, it.1));
         let (undone, mut last) = (self.undone_makers(), None);

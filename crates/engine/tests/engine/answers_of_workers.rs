@@ -76,3 +76,62 @@ fn whoever_stands_in_for_a_job_may_give_its_old_answer() {
     family.caller("error k code=DOWN; complete m user=max $risk=low; complete b user=bob");
     assert_eq!(family.state(), "pay");
 }
+
+/// The check `k` has answered for an amount of 100, and the request is submitted again.
+fn resubmitted(check: &str, called: &str, amount: u32) -> Family {
+    let text = format!(
+        "start s -> {check}\nuser b who=bob -> x\nxor x -> pay [= risk = \"low\"], g default\n{REST}"
+    );
+    let mut family = Family::start(&text, called);
+    family.members[0].may_stop = true;
+    family.child("complete-job k $risk=low");
+    family
+        .caller(&format!("return b user=bob to=initiator; complete s user=ines $amount={amount}"));
+    family
+}
+
+#[test]
+fn the_same_holds_wherever_an_event_ends_the_job() {
+    let (inside, call) =
+        ("p\nsub p -> b {\nstart ps -> k\njob k -> pe\nend pe", "c\nCALL\nflow c -> b");
+    let (down, late) = ("error k code=DOWN", "wait 3600000");
+    let job = "start s -> k\njob k -> e\nend e";
+    let hidden =
+        "k\njob k -> b\nboundary t on=k error=DOWN -> m\nuser m who=max field=risk:hidden -> b";
+    for (check, called, ends) in [
+        (format!("{inside}\n}}\nboundary t on=p duration=PT1H -> b"), IDLE.to_owned(), late),
+        (
+            format!("{inside}\nsub v event {{\nstart t error=DOWN -> ve\nend ve\n}}\n}}"),
+            IDLE.to_owned(),
+            down,
+        ),
+        (call.to_owned(), format!("{job}\nboundary t on=k error=DOWN -> e"), down),
+        (format!("{call}\nboundary t on=c duration=PT1H -> b"), job.to_owned(), late),
+        (hidden.to_owned(), IDLE.to_owned(), "error k code=DOWN; complete m user=max"),
+    ] {
+        for (amount, ends, wanted) in
+            [(9000, ends, STOPS), (9000, "complete-job k $risk=low", "pay"), (100, ends, "pay")]
+        {
+            let mut family = resubmitted(&check, &called, amount);
+            let at = if ends == late { 0 } else { family.members.len() - 1 };
+            family.run(at, ends);
+            family.caller("complete b user=bob");
+            says(&family.state(), wanted);
+        }
+    }
+}
+
+#[test]
+fn an_answer_for_an_old_amount_spares_no_rejected_end() {
+    let text = "start s -> k\njob k -> m\nboundary t on=k error=DOWN -> m\nuser m who=max +guarded=amount -> x
+        xor x -> pay [= budget = \"ok\"], no default\njob pay pays=true -> e\nend e outcome=e
+        end no outcome=no rejected";
+    for (amount, wanted) in [(9000, STOPS), (100, "pay")] {
+        let mut family = Family::start(text, IDLE);
+        family.members[0].may_stop = wanted == STOPS;
+        family.caller("complete-job k $budget=ok; return m user=max to=initiator");
+        family.caller(&format!("complete s user=ines $amount={amount}; error k code=DOWN"));
+        family.caller("complete m user=max");
+        says(&family.state(), wanted);
+    }
+}

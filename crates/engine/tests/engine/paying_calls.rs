@@ -34,7 +34,9 @@ fn a_payment_goes_out_only_when_the_undone_approval_is_given_again() {
     let mut family = beside_call("j");
     family.caller("return z user=zed to=m siblings=keep");
     let mend = stopped(&mut family);
-    assert!(!pays(&family.child(&mend)));
+    let printed = family.child(&mend);
+    assert!(!pays(&printed));
+    says(&printed, "(test, now at m)");
     family.caller("complete m user=mia; complete z user=zed");
     let incident = *family.members[1].instance.incidents().keys().next().unwrap();
     assert!(pays(&family.child(&format!("mend #{incident} {ADMIN}"))));
