@@ -14,7 +14,7 @@ mod first_round;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Expression};
 use expr::{Decimal, Value};
 
 use self::first_round::Forgotten;
@@ -26,7 +26,7 @@ use super::{Entry, Point, called, calls, choices, derived, rests, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::computed;
+use crate::data::{computed, evaluate};
 use crate::flow::route::Choice;
 use crate::instance::{Change, DECISION, Instance, OUTCOME_VARIABLES, Occasion, Visit, is_digest};
 use crate::key::LocalId;
@@ -353,16 +353,24 @@ impl<'c, 'a> Recount<'c, 'a> {
         self.count.results.get(name).cloned().or_else(|| self.is_count(name).then(Names::new))
     }
 
-    /// The level of a chain is made of itself alone, so nobody could guard its source. It counts as made of all
-    /// variables, unless it is set to begin again.
+    /// The level of a chain is made of itself alone, so nobody could guard its source. If somebody moves it ahead, it
+    /// counts as made of all variables.
     fn behind_level(&self, write: &Write<'_>) -> Option<Names> {
-        let (model, name) = (self.ctx.model, write.name);
-        let steps = model.building_on(name);
-        let is_level = !steps.is_empty()
-            && steps.iter().flat_map(|it| model.read_by(it.1)).all(|it| it == name)
-            && model.grows(name)
-            && self.history.first_of(name) != Some(&self.history.value_at(name, write.at + 1));
-        is_level.then(|| self.ctx.state().variables().into_keys().collect())
+        let (ctx, name) = (self.ctx, write.name);
+        let direction = |after: Value| match (&write.before, after) {
+            (Value::Number(before), Value::Number(after)) => Some(after.cmp(before)),
+            _ => None,
+        };
+        let moved = direction(self.history.value_at(name, write.at + 1))?;
+        let then = Variables::from_iter([(name.clone(), write.before.clone())]);
+        let counts_so = |step: &Expression| {
+            let next = evaluate::value_with(ctx, Instance::ROOT_BRANCH, step, &then);
+            ctx.model.read_by(step).all(|it| it == name)
+                && next.ok().and_then(direction) == Some(moved)
+        };
+        let steps = ctx.model.building_on(name);
+        let is_ahead = !steps.is_empty() && steps.iter().all(|it| counts_so(it.1));
+        is_ahead.then(|| ctx.state().variables().into_keys().collect())
     }
 
     /// The result that a person has replaced, for the present values.

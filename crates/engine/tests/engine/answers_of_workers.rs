@@ -135,3 +135,17 @@ fn an_answer_for_an_old_amount_spares_no_rejected_end() {
         says(&family.state(), wanted);
     }
 }
+
+#[test]
+fn an_answer_that_is_given_again_outlasts_the_end_of_its_sub_process() {
+    let check = "p\nsub p -> b {\nstart ps -> k\njob k -> l\njob l -> pe\nend pe\n}
+        boundary t on=p duration=PT1H -> b";
+    let text = format!(
+        "start s -> {check}\nuser b who=bob -> x\nxor x -> pay [= risk = \"low\"], g default\n{REST}"
+    );
+    let mut family = Family::start(&text, IDLE);
+    family.caller("complete-job k $risk=low; complete-job l; return b user=bob to=initiator");
+    family.caller("complete s user=ines $amount=900; complete-job k $risk=low; wait 3600000");
+    family.caller("complete b user=bob");
+    assert_eq!(family.state(), "pay");
+}

@@ -282,3 +282,16 @@ fn a_correction_may_begin_the_chain_again() {
     family.caller("complete a user=max; complete a user=dora");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_level_that_is_set_back_passes_nobody() {
+    let text = format!(
+        "start s -> a\nuser a who.users==~[\"max\",\"dora\",\"ceo\"][level] +guarded=amount -> n\n{}
+        xor x -> a [= level < 4], pay default\njob pay pays=true -> e\nend e",
+        script("n", "level", "level + 1", "x")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.caller("start by=ines $level=1 $amount=100; complete a user=max; complete a user=dora");
+    family.caller("complete a user=ceo $level=2; complete a user=ceo");
+    assert_eq!(family.state(), "pay");
+}

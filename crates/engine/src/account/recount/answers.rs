@@ -8,7 +8,7 @@ use expr::Value;
 
 use super::{Cause, Names, Recount, is_offered};
 use crate::account::interrupted::event_behind;
-use crate::account::{Point, called, can_reach, choices};
+use crate::account::{Point, called, can_approve, can_reach, choices};
 use crate::approval::earlier_call;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -38,7 +38,10 @@ fn is_job(record: &EffectRecord) -> bool {
 fn may_answer(ctx: &Ctx<'_>, visit: &Visit, job: ElementIndex, name: &str) -> bool {
     let is_fallback = || {
         let ordinary = can_reach(ctx.model.definition(), [Point::Out(job)], Some(job));
-        !ordinary.contains(&Point::In(visit.element))
+        // A call tells of its failure by a value, for which lines can choose a fallback.
+        let is_chosen = matches!(ctx.element(job).kind, ElementKind::CallActivity(_))
+            && can_approve(ctx.model.definition(), Point::Out(job), Some(visit.element));
+        is_chosen || !ordinary.contains(&Point::In(visit.element))
     };
     match ctx.element(visit.element).kind {
         ElementKind::UserTask(_) => {
@@ -130,6 +133,9 @@ impl Recount<'_, '_> {
             if !is_cut && (again.called.is_empty() || again.number < state.visits(again.element)) {
                 continue;
             }
+            let is_inside = |it: &Visit| {
+                ctx.model.around(ctx.element(it.element).parent).any(|at| at == again.element)
+            };
             let undone = jobs.iter().copied().chain(calls.clone());
             for (_, record) in
                 undone.filter(|it| ctx.model.around(it.0).any(|at| at == again.element))
@@ -141,7 +147,7 @@ impl Recount<'_, '_> {
                     _ => record.answered.iter().cloned().collect(),
                 };
                 found.extend(names.into_iter().filter(|name| {
-                    let mut later = visits().filter(|it| it.gave > again.gave);
+                    let mut later = visits().filter(|it| it.gave > again.gave || is_inside(it));
                     (record.read_at..cut_at).contains(&state.changed_at(name))
                         && (state.writer_of(name).is_none() || !is_job(record))
                         && !state.was_set_by_person(name)

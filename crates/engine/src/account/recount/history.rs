@@ -36,12 +36,7 @@ impl<'s> History<'s> {
         value.cloned().unwrap_or(Value::Null)
     }
 
-    /// The first value that a changed variable has had.
-    pub(super) fn first_of(&self, name: &Arc<str>) -> Option<&'s Value> {
-        self.changes.get(name)?.iter().find_map(|it| it.1)
-    }
-
-    /// The values before a revision, of all variables that have ever changed.
+    /// The same for all variables that have ever changed.
     pub(super) fn values_at(&self, revision: u64) -> Variables {
         self.changes.keys().map(|it| (Arc::clone(it), self.value_at(it, revision))).collect()
     }
