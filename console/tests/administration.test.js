@@ -56,7 +56,7 @@ async function open(t, path) {
   await page.getByRole('textbox').first().fill('ada');
   await page.getByLabel('密码').fill(PASSWORD);
   await click(page, '登录');
-  await page.getByRole('navigation').waitFor();
+  await page.getByRole('navigation').first().waitFor();
   return page;
 }
 

@@ -94,6 +94,6 @@ export async function signedIn(t, server, user, path, options) {
   await page.locator('input').first().fill(user);
   await page.locator('[type=password]').fill(PASSWORD);
   await page.keyboard.press('Enter');
-  await page.getByRole('navigation').waitFor();
+  await page.getByRole('navigation').first().waitFor();
   return page;
 }

@@ -123,7 +123,7 @@ test('an administrator resets a password, and its link works once', async t => {
   const page = await server.open(t, invitation, PHONE);
   await choosePassword(page, OWN);
   await click(page, '继续');
-  await page.getByRole('navigation').waitFor();
+  await page.getByRole('navigation').first().waitFor();
   await page.goto(invitation);
   await choosePassword(page, LATER);
   await sees(page, '邀请已经用过或已过期');
