@@ -240,11 +240,14 @@ pub(super) fn of_callers(ctx: &Ctx<'_>, branch: LocalId) -> Option<Entry> {
         })?
     }
     let state = ctx.state();
-    let (_, before) = state.branch(branch).path.split_last()?;
-    let spot = Spot { branch, index: before.len() };
-    // A waiver holds for one payment.
+    let spot = Spot { branch, index: state.branch(branch).path.len().checked_sub(1)? };
+    // A waiver does not hold for a payment to which the flow has come since.
+    let is_waived = |at: u64| {
+        let way = way::current(ctx.model.definition(), state, Some(branch));
+        way.into_iter().all(|it| it == spot || it.visit(state).gave < at)
+    };
     let waived = state.account().waived_at(DebtKind::Decision, calls::OF_CALLERS);
-    let caller = waiting(ctx).filter(|_| waived <= before.last().map(|it| it.gave))?;
+    let caller = waiting(ctx).filter(|_| !waived.is_some_and(is_waived))?;
     let reason =
         format!("a calling process has a refusal to settle, or a node to ask again ({caller})");
     let entry = Entry::new(DebtKind::Decision, state, spot, calls::OF_CALLERS);

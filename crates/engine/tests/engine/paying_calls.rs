@@ -78,3 +78,19 @@ fn it_pays_no_first_value_that_an_earlier_call_has_guarded() {
     says(&family.child("complete p user=pat $iban=B"), "FIELD_NOT_ALLOWED");
     assert!(pays(&family.child("complete p user=pat $note=B")));
 }
+
+#[test]
+fn a_waiver_does_not_hold_for_a_later_payment() {
+    let caller =
+        "start s -> m\nuser m who=mia +guarded=amount -> f\nand f -> c, z\nCALL\nflow c -> j
+        user z who=zed back.outOfParallel=true -> j\nand j -> e\nend e";
+    let called = "start s -> p\nuser p who=pat -> first\njob first pays=true -> f\nand f -> pay, q
+        job pay pays=true -> j\nuser q who=pat -> j\nand j -> e\nend e";
+    let mut family = Family::start(caller, called);
+    family.members[0].may_stop = true;
+    family.caller("complete m user=mia; return z user=zed to=m siblings=keep");
+    let mend = stopped(&mut family);
+    let printed = family.child(&format!("{mend} skip; complete-job first"));
+    assert!(!pays(&printed));
+    says(&printed, "a calling process has");
+}
