@@ -10,7 +10,7 @@ mod reasons;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Mode, SubProcessKind, Who};
+use bpmn::{ElementIndex, ElementKind, Mode, SubProcessKind};
 use expr::Value;
 
 use super::objections::{self, Called};
@@ -26,7 +26,7 @@ use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::event::{Automatic, BackKind, DebtKind, UndoneBy};
 use crate::instance::{Instance, Transition, Visit};
-use crate::model;
+use crate::{model, people};
 use reasons::{
     author, author_or_callers, firm_changes, is_firm, is_turned_by, reasons, reasons_since,
 };
@@ -191,14 +191,14 @@ fn with_refusal(ctx: &Ctx<'_>, calls: Vec<Called>) -> Vec<(Called, bool)> {
     found.into_values().collect()
 }
 
-/// True for a task of the initiator. Her reject would have ended the request.
+/// True for a task that the file gives to the initiator, and not to somebody whom it finds by her name.
 fn is_correction(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let ElementKind::UserTask(task) = &ctx.element(node).kind else { return false };
-    let assignee = evaluate::text_unless_null(ctx, Instance::ROOT_BRANCH, task.assignee.as_ref());
-    match task.rules().participants.as_slice() {
-        [] => assignee.ok().flatten().is_some_and(|it| ctx.state().initiator() == Some(&it)),
-        all => all.iter().all(|it| it.who == Who::Initiator),
-    }
+    let is_her = |text| {
+        let person = evaluate::text(ctx, Instance::ROOT_BRANCH, text);
+        person.is_ok_and(|it| ctx.state().initiator() == Some(&it))
+    };
+    task.names_people() && people::is_submission(ctx, node) && task.assignee.iter().all(is_her)
 }
 
 fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {

@@ -73,10 +73,13 @@ pub(super) fn grants(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earl
     let steps = || undone.iter().copied().filter(is_grant).map(|it| it.gave);
     let (since, until) = (steps().min().unwrap_or(0), steps().max().unwrap_or(0));
     let is_on_the_way = |at| undone.iter().any(|it| it.element == at && it.gave <= until);
-    let fits = |name: &Arc<str>| match values.keys().any(|it| it.1 == *name) {
-        true => !ctx.model.grows(name) || is_sum(ctx, name, &values),
-        false if ctx.model.grows(name) => false,
-        false => &**name == DECISION || !ctx.model.choosing_by(name).into_iter().any(is_on_the_way),
+    let fits = |name: &Arc<str>| {
+        if ctx.model.grows(name) {
+            return is_sum(ctx, name, &values);
+        }
+        &**name == DECISION
+            || values.keys().any(|it| it.1 == *name)
+            || !ctx.model.choosing_by(name).into_iter().any(is_on_the_way)
     };
     let has_only_sums = undone.iter().all(|it| it.left == 0 || !calls::sends(ctx, it.element))
         && ctx.state().changed_since(since).all(fits);
