@@ -67,12 +67,15 @@ struct Cause {
     through: Names,
     /// True if a worker's answer replaces the value even if it brings the same again.
     yields_to_answer: bool,
+    /// True if it is made of an undone answer of a worker or a message.
+    is_of_answer: bool,
 }
 
 impl Cause {
     fn and(mut self, other: &Self) -> Self {
         self.undone_at = self.undone_at.into_iter().chain(other.undone_at).min();
         self.is_certain |= other.is_certain;
+        self.is_of_answer |= other.is_of_answer;
         self.sources.extend(other.sources.iter().cloned());
         self.changed.extend(other.changed.iter().cloned());
         self.through.extend(other.through.iter().cloned());
@@ -134,8 +137,9 @@ enum Moment<'a> {
     Computes(Spot),
     Chooses(Spot),
     Writes(&'a Change),
-    /// The answer of a job that is undone.
-    IsLeft(&'a Arc<str>),
+    /// A variable gets an answer from an element whose visit is undone.
+    IsLeft(&'a Arc<str>, ElementIndex),
+    IsGiven(&'a Arc<str>),
     Forgets,
 }
 
@@ -146,6 +150,8 @@ struct Recount<'c, 'a> {
     count: Count,
     /// The step here that has last computed each result.
     makers: BTreeMap<Arc<str>, Spot>,
+    /// The element that has given each undone answer.
+    givers: BTreeMap<Arc<str>, ElementIndex>,
     /// Scripts that the other way of a choice passes by.
     passed_by: Vec<Spot>,
     /// The visits whose choices count.
@@ -172,13 +178,13 @@ pub(super) fn unearned(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
 fn may_differ(ctx: &Ctx<'_>) -> bool {
     let (account, elements) = (ctx.state().account(), &ctx.model.definition().elements);
     let is_result = |name: &str| elements.iter().flat_map(model::results).any(|it| it == name);
-    let answered = || answers::all(ctx.state());
-    let is_answer =
-        |name: &str| answered().any(|it| **it == *name) && answers::is_only_for_workers(ctx, name);
+    let is_answer = |name: &str| {
+        answers::all(ctx.state()).any(|it| **it == *name) && answers::is_only_for_workers(ctx, name)
+    };
     account.changes_since(0).any(|change| {
         let mut names = change.before.iter().map(|it| &*it.0);
         ctx.model.has_calls()
-            || (account.cut_at() > 0 && (answered().next().is_some() || names.any(is_result)))
+            || (account.cut_at() > 0 && (!account.given().is_empty() || names.any(is_result)))
             || (change.is_by_person()
                 && change.before.iter().any(|it| is_result(&it.0) || is_answer(&it.0)))
     })
@@ -211,9 +217,9 @@ impl<'c, 'a> Recount<'c, 'a> {
     fn new(ctx: &'c Ctx<'a>, count: Count) -> Self {
         let way = ctx.state().way().into_iter();
         let standing = way.map(|(branch, index)| Spot { branch, index }).collect();
-        let (makers, passed_by, judged, found, turned, forgotten) = Default::default();
+        let (makers, givers, passed_by, judged, found, turned, forgotten) = Default::default();
         let history = History::of(ctx.state());
-        Self { ctx, history, standing, count, makers, passed_by, judged, found, turned, forgotten }
+        Self { ctx, history, standing, count, makers, givers, passed_by, judged, found, turned, forgotten }
     }
 
     /// Walks the way to its end, or until the token comes to a visit.
@@ -227,8 +233,7 @@ impl<'c, 'a> Recount<'c, 'a> {
             moments.push((visit.gave.max(visit.left), 2, Moment::Chooses(spot)));
         }
         moments.extend(writes.map(|(at, it)| (at, 3, Moment::Writes(it))));
-        let left = self.left_by_undone_jobs();
-        moments.extend(left.iter().map(|it| (state.changed_at(it), 4, Moment::IsLeft(it))));
+        moments.extend(self.answers());
         moments.extend(self.forgotten.as_ref().map(|it| (it.at, 4, Moment::Forgets)));
         moments.sort_by_key(|it| (it.0, it.1));
         let (undone, mut last) = (self.undone_makers(), None);
@@ -236,7 +241,8 @@ impl<'c, 'a> Recount<'c, 'a> {
             match moment {
                 Moment::Enters(spot) if Some(spot) == until => return self.forget(),
                 Moment::Forgets => self.forget(),
-                Moment::IsLeft(name) => self.take_back_answer(name, at),
+                Moment::IsLeft(name, by) => self.take_back_answer(name, by, at),
+                Moment::IsGiven(name) => self.renew_answer(name),
                 Moment::Enters(spot) => {
                     self.count.map_inputs(self.ctx, spot.visit(state).element);
                     self.enter(spot);

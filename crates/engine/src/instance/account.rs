@@ -23,6 +23,7 @@ use crate::key::{Key, LocalId};
 
 mod changes;
 mod covers;
+mod given;
 mod imported;
 mod joins;
 mod people;
@@ -59,6 +60,7 @@ pub(crate) struct Account {
     /// True if the flow last went back by itself.
     went_back_by_itself: bool,
     nodes: Arc<BTreeMap<ElementIndex, Opening>>,
+    givers: given::Givers,
     seldom: Option<Arc<Seldom>>,
 }
 
@@ -563,6 +565,7 @@ impl Instance {
         if let Some(person) = by.filter(|_| is_for_her && by != self.initiator()) {
             self.enter_stand_in(task, person);
         }
+        self.account.givers.acting = Some(self.activities[&task].branch);
         self.account.writer = Some(writer);
     }
 

@@ -12,7 +12,7 @@ mod task;
 mod activity;
 mod back;
 mod dispatch;
-mod effect;
+pub(super) mod effect;
 mod renumber;
 
 use std::sync::Arc;
@@ -96,6 +96,7 @@ impl Instance {
         }
         self.enter_in_account(event);
         self.enter_in_effects(event);
+        self.enter_giver(event);
         match event {
             Event::Instance(event) => self.apply_instance(event),
             Event::Variable(event) => self.apply_variable(event),

@@ -59,18 +59,30 @@ impl Recount<'_, '_> {
         // The file may send a second round to other people.
         let is_passed =
             visit.decided.is_empty() && visit.called.is_empty() && visit.region.is_none();
-        if !is_passed || !is_over(ctx.state(), spot) {
+        let is_for_old_values = cause.is_of_answer && self.guards_a_change(node, &cause);
+        if !is_for_old_values && (!is_passed || !is_over(ctx.state(), spot)) {
             cause = Cause { undone_at: None, changed: Names::new(), ..cause };
         }
         let calls_any = matches!(&source.kind,
             ElementKind::CallActivity(call) if matches!(call.called, Text::Expression(_)));
-        if self.is_concerned(visit, node, &cause) || (calls_any && !cause.sources.is_empty()) {
+        if (is_for_old_values && !waivers::covers(ctx, DebtKind::Value, visit.gave))
+            || self.is_concerned(visit, node, &cause)
+            || (calls_any && !cause.sources.is_empty())
+        {
             // `autoSkip` leaves out no task that the flow has gone back to.
             let opens = visit.done.is_some() && self.can_go_back_to(spot);
-            let debt =
-                self.debt(spot, &read, &cause, || opens.then(|| Retry::Restore(Names::new())));
+            let restored = if is_for_old_values { cause.through.clone() } else { Names::new() };
+            let debt = self.debt(spot, &read, &cause, || opens.then_some(Retry::Restore(restored)));
             self.found.extend(debt);
         }
+        self.keep_answers(&[node]);
+    }
+
+    /// True if a node guards something that has changed since an undone step.
+    fn guards_a_change(&self, node: ElementIndex, cause: &Cause) -> bool {
+        let changed = cause.undone_at.into_iter().flat_map(|it| self.changed_since(it));
+        let mut changed = changed.chain(cause.changed.iter().cloned());
+        changed.any(|it| choices::concerns(self.ctx, node, &it, false))
     }
 
     pub(super) fn judge_lines(&mut self, spot: Spot, at: u64) {
@@ -101,6 +113,7 @@ impl Recount<'_, '_> {
             self.found.extend(debt);
         }
         self.go_on(spot, way, left_out.near(), &cause);
+        self.keep_answers(left_out.near());
     }
 
     /// Judges the conditional boundary events that have not happened at a finished visit.

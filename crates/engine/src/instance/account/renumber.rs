@@ -9,6 +9,7 @@ impl Account {
     pub(in crate::instance) fn renumber(&mut self, new: &Renumbering) {
         let nodes = self.nodes.iter().filter_map(|(node, it)| Some((new.element(*node)?, *it)));
         self.nodes = Arc::new(nodes.collect());
+        self.givers.renumber(new);
         if let Some(seldom) = self.seldom.as_mut().map(Arc::make_mut) {
             let called = std::mem::take(&mut seldom.called).into_iter();
             seldom.called =

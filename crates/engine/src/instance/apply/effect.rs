@@ -384,7 +384,7 @@ impl Instance {
         })
     }
 
-    fn last_visit(&self, branch: LocalId) -> Option<VisitId> {
+    pub(in crate::instance) fn last_visit(&self, branch: LocalId) -> Option<VisitId> {
         self.branch(branch).path.last().map(|it| (it.element, it.number))
     }
 
@@ -406,7 +406,7 @@ impl Instance {
 }
 
 /// True for the facts that can stand between an answer and the last variable that it writes.
-fn may_belong_to_an_answer(event: &Event) -> bool {
+pub(in crate::instance) fn may_belong_to_an_answer(event: &Event) -> bool {
     matches!(
         event,
         Event::Variable(
