@@ -32,7 +32,7 @@ use crate::rights::reserved::has_own_form;
 
 use as_if::as_if_handed_back;
 pub(super) use as_if::holds_once_handed_back;
-pub(super) use names::renamed;
+pub(super) use names::{outer_name, renamed};
 pub(crate) use names::{gets_as_it_is, handed, is_shared};
 pub(super) use other_people::have_chosen_people;
 pub(crate) use own_values::{in_caller, inputs, outputs};
@@ -458,7 +458,7 @@ fn left_empty_in_calls(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
     let calls = BTreeMap::from_iter(last).into_iter().filter(|it| has_guards_below(ctx, it.0));
     let found = calls.flat_map(|(call, child)| {
         let inner = called::inside(ctx, child, empty).into_iter().flatten();
-        inner.filter_map(move |it| names::outer_name(ctx.model, call, &it).map(Into::into))
+        inner.filter_map(move |it| outer_name(ctx.model, call, &it).map(Into::into))
     });
     found.collect()
 }

@@ -171,6 +171,7 @@ pub(super) fn unearned(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let mut recount = Recount::new(ctx, from_callers(ctx));
     recount.judged = way::current(definition, state, to);
     recount.run(None);
+    recount.judge_changes(to);
     recount.found
 }
 
@@ -429,7 +430,7 @@ struct Write<'w> {
     by: Option<Spot>,
 }
 
-/// True for a result of an undone step. What is guarded has been approved with the value that it has.
+/// True for a result of an undone step, unless a guard of it has approved the value that it has.
 fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> bool {
     let vote = write.change.writer.as_ref().map(|it| it.vote);
     let decided = ctx.state().decisions().iter().find(|it| Some(it.revision) == vote);
@@ -453,11 +454,15 @@ fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> 
         };
         is_its_way && !is_made_again(*at) && calls::computes(ctx, ctx.model, *at, write.name)
     };
+    let has_seen = |(_, it): &(_, &Visit)| {
+        let was_asked = it.done.is_some() || !it.called.is_empty() || it.left == 0;
+        was_asked && it.gave > write.at && choices::concerns(ctx, it.element, write.name, false)
+    };
     write.by.is_none()
         && write.change.occasion == Occasion::Other
         && write.at < ctx.state().account().cut_at()
         && undone.iter().any(has_made_it)
-        && !choices::is_guarded(ctx, write.name)
+        && !(choices::is_guarded(ctx, write.name) && ctx.state().visits_that_stand().iter().any(has_seen))
 }
 
 /// True if a form lets people enter a variable.

@@ -142,6 +142,7 @@ fn keep_own(rules: &Approval, draft: &mut Task, own: LocalId, approver: &AddedAp
         draft.remove(own);
         return false;
     }
+    draft.items.entry(own).and_modify(|it| Arc::make_mut(it).has_veto |= approver.has_veto);
     // Where another named participant is enough, a named place would not be waited for.
     let is_other =
         |it: &ItemUnit| it.part == counts && !it.items.contains(&own) && !vote::is_added(draft, it);

@@ -49,7 +49,7 @@ pub(crate) fn open(
         Some(found) => found,
         None => match participants(ctx, branch, element, rules) {
             Ok(Found { automatic: Some(outright), .. })
-                if added.is_empty() || !needs_added(&outright) =>
+                if !added.iter().any(|it| needs(&outright, it)) =>
             {
                 pass(ctx, branch, element, outright);
                 return None;
@@ -110,9 +110,10 @@ fn named_parts(task: &Task) -> impl Iterator<Item = VotePart> {
     task.units.iter().filter(|it| !vote::is_added(task, it)).map(|it| it.part)
 }
 
-/// True if a rule approves for those who are named. It does not speak for an added approver.
-fn needs_added(outright: &Outright) -> bool {
-    outright.why != Automatic::Skipped && is_approval(outright.decision.as_deref())
+/// True if a rule approves for those who are named. It does not speak for an added approver. A skip leaves out all but
+/// those who were added to a temporary step, and have their veto from there.
+fn needs(outright: &Outright, added: &AddedApprover) -> bool {
+    (outright.why != Automatic::Skipped || added.has_veto) && is_approval(outright.decision.as_deref())
 }
 
 fn nobody() -> Task {

@@ -41,7 +41,7 @@ pub(in crate::account) fn renamed<'m>(
 }
 
 /// The name that a caller has for a variable of the called process, if the call hands it in or back as it is.
-pub(super) fn outer_name<'m>(
+pub(in crate::account) fn outer_name<'m>(
     model: &'m Model,
     element: ElementIndex,
     inner: &'m str,

@@ -77,12 +77,7 @@ pub(super) fn is_only_for_workers(ctx: &Ctx<'_>, name: &str) -> bool {
         && !ctx.model.definition().elements.iter().any(is_elsewhere)
         && !is_offered(ctx, name)
         && results.all(|it| it != name)
-        && is_working_value(ctx, name)
-}
-
-/// False for what has been approved with the value that it has.
-fn is_working_value(ctx: &Ctx<'_>, name: &str) -> bool {
-    name != DECISION && !choices::is_guarded(ctx, name)
+        && name != DECISION
 }
 
 impl<'c> Recount<'c, '_> {
@@ -107,7 +102,7 @@ impl<'c> Recount<'c, '_> {
                 match write.by {
                     Some(by) if !write.is_new && is_echo(ctx, by.0, name) => {}
                     Some(by) if is_undone(&by) && is_answer(ctx, by, name) => {
-                        is_left = (is_left || write.is_new) && is_working_value(ctx, name);
+                        is_left = (is_left || write.is_new) && **name != *DECISION;
                         found.extend(is_left.then_some((write.at, 4, Moment::IsLeft(name, by.0))));
                     }
                     // What the file computes of an undone answer is no new one.

@@ -10,15 +10,17 @@ use crate::account::choices::{self, LeftOut};
 use crate::account::versions::can_be_judged;
 use crate::account::way::is_decision;
 use crate::account::{
-    Entry, Point, calls, can_approve, can_reach, has_effect, interrupted, waivers,
+    Entry, Point, calls, can_approve, can_reach, has_effect, interrupted, rests, waivers,
 };
 use crate::back::{self, Spot};
-use crate::command::Variables;
+use crate::command::{Command, Variables};
+use crate::ctx::Ctx;
 use crate::data::{computed, evaluate};
 use crate::element::{self, io_mapping};
 use crate::event::DebtKind;
 use crate::flow::route::{self, Choice};
-use crate::instance::Visit;
+use crate::instance::{Instance, Visit};
+use crate::key::LocalId;
 use crate::{is_refusal, model};
 
 /// Where other lines lead, as far as scripts and exclusive gateways decide that.
@@ -139,6 +141,27 @@ impl Recount<'_, '_> {
                     let debt = self.debt(spot, &read, &cause, || None);
                     self.found.extend(debt);
                 }
+            }
+        }
+    }
+
+    /// Judges the choices that a later change would have outdated, if nobody had overwritten a result.
+    pub(super) fn judge_changes(&mut self, to: Option<LocalId>) {
+        let ctx = self.ctx;
+        let overwritten = self.count.other.iter().filter(|it| !it.1.1.sources.is_empty());
+        let results = Variables::from_iter(overwritten.map(|(name, it)| (name.clone(), it.0.clone())));
+        if results.is_empty() {
+            return;
+        }
+        let mut then = Ctx::new(ctx.model, ctx.library, ctx.state(), ctx.now, ctx.limits, &Command::Cancel);
+        then.set_variables(Instance::ROOT_BRANCH, &results);
+        let (names, known) = (Names::from_iter(results.into_keys()), rests::outdated(ctx, to));
+        let Some(cause) = self.count.cause(&names) else { return };
+        for it in rests::outdated(&then, to) {
+            let is_new = known.iter().chain(&self.found).all(|other| other.spot != it.spot);
+            if is_new && it.names.iter().any(|name| !cause.through.contains(name.as_str())) {
+                let debt = self.debt(it.spot, &names, &cause, || None);
+                self.found.extend(debt);
             }
         }
     }
