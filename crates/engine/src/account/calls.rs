@@ -32,8 +32,8 @@ use crate::rights::reserved::has_own_form;
 
 use as_if::as_if_handed_back;
 pub(super) use as_if::holds_once_handed_back;
-pub(super) use names::{outer_name, renamed};
 pub(crate) use names::{gets_as_it_is, handed, is_shared};
+pub(super) use names::{outer_name, renamed};
 pub(super) use other_people::have_chosen_people;
 pub(crate) use own_values::{in_caller, inputs, outputs};
 pub(crate) use results::{

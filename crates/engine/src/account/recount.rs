@@ -220,7 +220,19 @@ impl<'c, 'a> Recount<'c, 'a> {
         let standing = way.map(|(branch, index)| Spot { branch, index }).collect();
         let (makers, givers, passed_by, judged, found, turned, forgotten) = Default::default();
         let history = History::of(ctx.state());
-        Self { ctx, history, standing, count, makers, givers, passed_by, judged, found, turned, forgotten }
+        Self {
+            ctx,
+            history,
+            standing,
+            count,
+            makers,
+            givers,
+            passed_by,
+            judged,
+            found,
+            turned,
+            forgotten,
+        }
     }
 
     /// Walks the way to its end, or until the token comes to a visit.
@@ -229,13 +241,16 @@ impl<'c, 'a> Recount<'c, 'a> {
         let writes = state.account().changes_at(0).filter(|it| it.1.holder == history::PROCESS);
         for &spot in &self.standing {
             let visit = spot.visit(state);
-            moments.push((began_at(self.ctx, spot), 0, Moment::Enters(spot)));
-            moments.push((visit.gave, 1, Moment::Computes(spot)));
-            moments.push((visit.gave.max(visit.left), 2, Moment::Chooses(spot)));
+            moments.push((began_at(self.ctx, spot), 1, Moment::Enters(spot)));
+            moments.push((visit.gave, 2, Moment::Computes(spot)));
+            // The next visit begins with the flow that this one takes.
+            let (at, place) =
+                if visit.left > visit.gave { (visit.left, 0) } else { (visit.gave, 3) };
+            moments.push((at, place, Moment::Chooses(spot)));
         }
-        moments.extend(writes.map(|(at, it)| (at, 3, Moment::Writes(it))));
+        moments.extend(writes.map(|(at, it)| (at, 4, Moment::Writes(it))));
         moments.extend(self.answers());
-        moments.extend(self.forgotten.as_ref().map(|it| (it.at, 4, Moment::Forgets)));
+        moments.extend(self.forgotten.as_ref().map(|it| (it.at, 5, Moment::Forgets)));
         moments.sort_by_key(|it| (it.0, it.1));
         let (undone, mut last) = (self.undone_makers(), None);
         for (at, _, moment) in moments {
@@ -462,7 +477,8 @@ fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> 
         && write.change.occasion == Occasion::Other
         && write.at < ctx.state().account().cut_at()
         && undone.iter().any(has_made_it)
-        && !(choices::is_guarded(ctx, write.name) && ctx.state().visits_that_stand().iter().any(has_seen))
+        && !(choices::is_guarded(ctx, write.name)
+            && ctx.state().visits_that_stand().iter().any(has_seen))
 }
 
 /// True if a form lets people enter a variable.

@@ -113,7 +113,8 @@ fn named_parts(task: &Task) -> impl Iterator<Item = VotePart> {
 /// True if a rule approves for those who are named. It does not speak for an added approver. A skip leaves out all but
 /// those who were added to a temporary step, and have their veto from there.
 fn needs(outright: &Outright, added: &AddedApprover) -> bool {
-    (outright.why != Automatic::Skipped || added.has_veto) && is_approval(outright.decision.as_deref())
+    (outright.why != Automatic::Skipped || added.has_veto)
+        && is_approval(outright.decision.as_deref())
 }
 
 fn nobody() -> Task {

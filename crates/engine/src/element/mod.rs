@@ -40,7 +40,7 @@ use crate::account::{self, Point, elsewhere, last_check, refusals, refused_ends}
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::event::{BranchReadmitted, IncidentCode, NodeEntered, Readmission};
-use crate::flow::{join, last_look, merge};
+use crate::flow::{condition, join, last_look, merge};
 use crate::instance::Stage;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
@@ -160,6 +160,8 @@ pub(crate) fn work(
 ) -> Result<(), Rejection> {
     if account::has_effect(ctx.element(element))
         && (operation::call::end_if_called_off(ctx, branch)
+            || condition::look_before_work(ctx, branch, element)
+            || last_look::spares_call(ctx, branch, element)
             || refusals::end_beside(ctx, branch, element)
             || refused_ends::end_before(ctx, branch, element)
             || waiting::for_an_earlier_job(ctx, branch, element)

@@ -1,17 +1,20 @@
 //! Conditional events. They are checked once nothing moves, if a variable was set in the step or
-//! the event has just begun to wait. Those of a scope are also checked when its last token ends. An
-//! event fires when its condition becomes true, not while it stays true. See also [`super::last_look`].
+//! the event has just begun to wait. Those of a scope are also checked when its last token ends, and
+//! interrupting ones before a payment. An event fires when its condition becomes true, not while it stays true. See also [`super::last_look`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use bpmn::{ElementIndex, ElementKind};
+
+use crate::account::calls;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::repetition;
 use crate::event::{ConditionChanged, IncidentCode, Wait};
 use crate::flow::catch;
-use crate::instance::{ActivityState, Measure};
+use crate::instance::{ActivityState, Measure, Place};
 use crate::key::LocalId;
 
 /// Checks the conditions that may have changed. True if one fired.
@@ -46,15 +49,41 @@ pub(crate) fn look_before_end(ctx: &mut Ctx<'_>, scope: LocalId) -> bool {
     ctx.in_order(|ctx| {
         for (id, trigger) in waiting(ctx) {
             let host = ctx.state().activity(id).and_then(|it| it.state.host());
-            let is_due = host.is_some()
-                && [Some(scope), own, runs].contains(&host)
-                && (ctx.changes.opened.contains(&id)
-                    || concerns(ctx, id, trigger, &ctx.changes.names));
-            fired |= is_due && look_at(ctx, id, trigger);
+            let is_here = host.is_some() && [Some(scope), own, runs].contains(&host);
+            fired |= is_here && is_due(ctx, id, trigger) && look_at(ctx, id, trigger);
         }
     });
     let state = ctx.state();
     fired && (state.is_alive(scope) || own.is_some_and(|it| state.activity(it).is_none()))
+}
+
+/// Checks the interrupting conditions before work goes out that pays, or that a guard may have to approve. True if one
+/// has ended the branch of that work.
+pub(crate) fn look_before_work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+    let mut due = waiting(ctx);
+    due.retain(|(id, trigger)| interrupts(ctx, *id) && is_due(ctx, *id, *trigger));
+    if due.is_empty() || !(calls::leads_to_payment(ctx, element) || calls::has_guards(ctx)) {
+        return false;
+    }
+    ctx.in_order(|ctx| {
+        for (id, trigger) in due {
+            look_at(ctx, id, trigger);
+        }
+    });
+    ctx.state().branch(branch).at != Place::Moving
+}
+
+fn interrupts(ctx: &Ctx<'_>, id: LocalId) -> bool {
+    ctx.state().activity(id).is_some_and(|it| match &ctx.element(it.element).kind {
+        ElementKind::BoundaryEvent { interrupting, .. } => *interrupting,
+        ElementKind::StartEvent(start) => start.interrupting,
+        _ => false,
+    })
+}
+
+/// True if a condition may have changed since the last [`look`].
+fn is_due(ctx: &Ctx<'_>, id: LocalId, trigger: u32) -> bool {
+    ctx.changes.opened.contains(&id) || concerns(ctx, id, trigger, &ctx.changes.names)
 }
 
 fn waiting(ctx: &Ctx<'_>) -> Vec<(LocalId, u32)> {

@@ -1,7 +1,8 @@
 //! A conditional boundary event that leads to a guard also sees what its activity is completed with.
 //!
 //! Other conditions end with their activity, before its results are set. This one would leave out the people who are
-//! drawn for just these results, so it is checked once more before the flow leaves the activity.
+//! drawn for just these results, so it is checked once more before the flow leaves the activity. A call that pays
+//! gets such a look before it begins.
 
 use bpmn::{ElementIndex, ElementKind, Trigger};
 use expr::Value;
@@ -23,7 +24,8 @@ pub(crate) fn leads_away(ctx: &mut Ctx<'_>, branch: LocalId, host: ElementIndex)
         let ElementKind::BoundaryEvent { interrupting, .. } = ctx.element(event).kind else {
             continue;
         };
-        let holds = holds(ctx, branch, event);
+        let done_at = ctx.state().branch(branch).path.last().map_or(0, |it| it.gave);
+        let holds = holds(ctx, branch, event, done_at);
         if holds == Ok(false) || !leads_to_guard(ctx, event, host) || says_no(ctx, branch, host) {
             continue;
         }
@@ -46,18 +48,33 @@ pub(crate) fn leads_away(ctx: &mut Ctx<'_>, branch: LocalId, host: ElementIndex)
     false
 }
 
-/// True if a condition alone sets off an event now.
-fn holds(ctx: &Ctx<'_>, branch: LocalId, event: ElementIndex) -> Result<bool, String> {
+/// Lets an event happen that would end a paying call as soon as that has begun. Its instance could pay before it hears
+/// of that. True if one did.
+pub(crate) fn spares_call(ctx: &mut Ctx<'_>, branch: LocalId, call: ElementIndex) -> bool {
+    let source = ctx.element(call);
+    let ends_it = |event: &ElementIndex| {
+        matches!(ctx.element(*event).kind, ElementKind::BoundaryEvent { interrupting: true, .. })
+            && holds(ctx, branch, *event, 0) == Ok(true)
+    };
+    let is_single_call =
+        matches!(source.kind, ElementKind::CallActivity(_)) && source.extras().repeat.is_none();
+    let event = source.boundary.iter().copied().filter(|_| is_single_call).find(ends_it);
+    let Some(event) = event.filter(|_| calls::leads_to_payment(ctx, call)) else { return false };
+    ctx.clear_locals(branch);
+    ctx.push(Move::Enter { branch, element: event });
+    true
+}
+
+/// True if a condition alone sets off an event now. Of the variables that it names, one must have changed `since`.
+fn holds(ctx: &Ctx<'_>, branch: LocalId, event: ElementIndex, since: u64) -> Result<bool, String> {
     let triggers = match &ctx.element(event).kind {
         ElementKind::BoundaryEvent { catch, .. } if !catch.all || catch.triggers.len() == 1 => {
             &catch.triggers
         }
         _ => return Ok(false),
     };
-    let state = ctx.state();
-    let done_at = state.branch(branch).path.last().map_or(0, |it| it.gave);
     let is_new = |name: &String| {
-        ctx.changes.names.contains(name.as_str()) || state.changed_at(name) >= done_at
+        ctx.changes.names.contains(name.as_str()) || ctx.state().changed_at(name) >= since
     };
     for trigger in triggers {
         if let Trigger::Condition { condition, variables } = trigger

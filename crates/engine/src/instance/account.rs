@@ -34,6 +34,7 @@ mod rule_book;
 mod steps;
 
 pub(crate) use changes::{Change, Occasion, is_digest, kept};
+pub(crate) use given::Given;
 pub use imported::ImportOrigin;
 pub(crate) use people::AddedApprover;
 
@@ -565,7 +566,7 @@ impl Instance {
         if let Some(person) = by.filter(|_| is_for_her && by != self.initiator()) {
             self.enter_stand_in(task, person);
         }
-        self.account.givers.acting = Some(self.activities[&task].branch);
+        self.account.givers.acting = self.visit_of(task);
         self.account.writer = Some(writer);
     }
 

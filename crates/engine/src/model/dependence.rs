@@ -140,10 +140,15 @@ impl Model {
 
     /// True for a mapping that only hands a variable on.
     pub(crate) fn copies(&self, mapping: &Mapping, name: &str) -> bool {
+        matches!(&mapping.source, MappingSource::Text(Text::Expression(it)) if self.is_only(it, name))
+    }
+
+    /// True for an expression that gives the value of a variable as it is.
+    pub(crate) fn is_only(&self, expression: &Expression, name: &str) -> bool {
         let marked = Value::from("\0");
         let scope = Variables::from([(name.into(), marked.clone())]);
-        let gives = |it| expr::evaluate(self.program(it), &scope, &expr::Limits::default()).ok();
-        matches!(&mapping.source, MappingSource::Text(Text::Expression(it)) if gives(it) == Some(marked))
+        expr::evaluate(self.program(expression), &scope, &expr::Limits::default()).ok()
+            == Some(marked)
     }
 
     /// See [`sources::steering`].

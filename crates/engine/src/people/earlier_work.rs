@@ -122,11 +122,15 @@ pub(crate) fn is_submission(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     if !participants.is_empty() {
         return participants.iter().all(|participant| participant.who == Who::Initiator);
     }
-    let initiator = ctx.model.definition().initiator_variable.as_deref();
     match &task.assignee {
+        // An expression may also find somebody else by her name, such as her manager.
         Some(bpmn::Text::Expression(source)) => {
-            let mut names = ctx.model.program(source).names().iter();
-            names.any(|name| &**name == "initiator" || Some(&**name) == initiator)
+            let variable = ctx.model.definition().initiator_variable.as_deref();
+            let was_hers =
+                ctx.state().account().request().is_some_and(|it| it.tasks.contains_key(&element));
+            let names = ctx.model.program(source).names().iter();
+            let mut hers = names.filter(|it| &***it == "initiator" || Some(&***it) == variable);
+            hers.any(|name| was_hers || ctx.model.is_only(source, name))
         }
         Some(bpmn::Text::Literal(_)) => false,
         None => task.approval.is_none() && !task.names_people(),

@@ -1,11 +1,12 @@
 //! What a worker has answered spares no guard once it is undone or overwritten.
 
 use crate::derived_values::IDLE;
+use crate::guarded_results::script;
 use crate::one_account::Family;
 use crate::owed_people::says;
 
 const STOPS: &str = "the request has passed x only because";
-const REST: &str = "user g who=cfo +guarded=amount -> pay\njob pay pays=true -> e\nend e";
+const REST: &str = "user g who=cfo +guarded=amount -> pay\njob pay pays=true -> e\nend e outcome=e";
 
 #[test]
 fn nobody_writes_over_an_answer_that_the_form_does_not_offer() {
@@ -148,4 +149,124 @@ fn an_answer_that_is_given_again_outlasts_the_end_of_its_sub_process() {
     family.caller("complete s user=ines $amount=900; complete-job k $risk=low; wait 3600000");
     family.caller("complete b user=bob");
     assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn an_undone_answer_counts_until_somebody_gives_it_again() {
+    let left_out = "y\nxor y -> k [= amount < 1000], b default\njob k -> b";
+    let kept = "y\nxor y -> k [= risk = null], b default\njob k -> b";
+    let stand_in = "k\njob k -> b\nboundary t on=k error=DOWN -> m\nuser m who=max -> b";
+    let mapped = "k\n<serviceTask id=\"k\" quorate:jobType=\"k\"><extensionElements><zeebe:ioMapping>\
+        <zeebe:output source=\"= risk\" target=\"risk\"/></zeebe:ioMapping></extensionElements></serviceTask>\nflow k -> b";
+    let optional = "k\njob k -> y\nboundary t on=k error=DOWN -> y\nxor y -> m [= amount > 1000], b default\nuser m who=max -> b";
+    let default = format!("i\n{}", script("i", "risk", "\"high\"", stand_in));
+    let again = "return b user=bob to=initiator; complete s user=ines";
+    for (check, acts, wanted) in [
+        (left_out, "$amount=9000".to_owned(), STOPS),
+        (left_out, "$amount=9000 $risk=low".to_owned(), STOPS),
+        (left_out, "$amount=900; complete-job k".to_owned(), STOPS),
+        (left_out, "$amount=100; complete-job k".to_owned(), "pay"),
+        (left_out, format!("$amount=900; complete-job k $risk=low; {again} $amount=9000"), STOPS),
+        (
+            left_out,
+            format!("$amount=900; complete-job k $risk=low; {again}; complete-job k"),
+            "pay",
+        ),
+        (kept, "$amount=9000".to_owned(), "pay"),
+        (mapped, "$amount=9000; complete-job k $risk=low".to_owned(), "pay"),
+        (
+            optional,
+            "$amount=9000; error k code=DOWN; complete m user=max $risk=low".to_owned(),
+            STOPS,
+        ),
+        (stand_in, "$amount=9000; error k code=DOWN; complete m user=max".to_owned(), STOPS),
+        (&default, "$amount=9000; error k code=DOWN; complete m user=max".to_owned(), "g"),
+    ] {
+        let text = format!(
+            "start s -> {check}\nuser b who=bob -> x\nxor x -> pay [= risk = \"low\"], g default\n{REST}"
+        );
+        let mut family = Family::start(&text, IDLE);
+        family.members[0].may_stop = wanted == STOPS;
+        family.caller(&format!("complete-job k $risk=low; {again} {acts}; complete b user=bob"));
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_message_of_an_earlier_round_spares_no_guard() {
+    let text = format!(
+        "start s -> w\nevents w -> m, t\ncatch m message=m key==1 -> b\ncatch t duration=PT1H -> b
+        user b who=bob -> x\nxor x -> pay [= risk = \"low\"], g default\n{REST}"
+    );
+    let says_low = "message m key=1 $risk=low";
+    for (second, wanted) in [("wait 3600000", STOPS), (says_low, "pay")] {
+        let mut family = Family::start(&text, IDLE);
+        family.members[0].may_stop = wanted == STOPS;
+        family.caller(&format!("{says_low}; return b user=bob to=initiator"));
+        family.caller(&format!("complete s user=ines $amount=9000; {second}; complete b user=bob"));
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
+fn an_answer_for_an_old_amount_chooses_no_guard() {
+    let text = "start s -> k\njob k -> g\nboundary t on=k error=DOWN -> g
+        user g who==if~risk=\"low\"~then~\"lea\"~else~\"cfo\" +guarded=amount -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(text, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete-job k $risk=low; return g user=lea to=initiator");
+    family.caller("complete s user=ines $amount=9000; error k code=DOWN; complete g user=lea");
+    says(&family.state(), "the request has passed g only because risk");
+    family.caller(&format!("resolve #{}", family.incident()));
+    family.caller("complete g user=cfo");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn an_overwritten_rate_hides_no_amount_whatever_the_guard_names() {
+    let form = "<extensionElements><form:fields xmlns:form=\"https://quorate.dev/form\">\
+        <form:field name=\"amount\" type=\"number\"/></form:fields></extensionElements>";
+    let (formula, job) =
+        (script("k", "rate", "if currency = null then 2 else 1", "a"), "job k -> a");
+    let (low, high) = ("$rate=0.001", "$amount=90000");
+    for (step, guarded, first, second) in [
+        (formula.as_str(), "amount", String::new(), format!("{low} {high}")),
+        (job, "amount", low.to_owned(), high.to_owned()),
+        (job, "amount,rate", low.to_owned(), high.to_owned()),
+    ] {
+        let text = format!(
+            "{form}\nstart s -> k\n{step}\nuser a who=ann -> x\nxor x -> g [= amount * rate > 1000], b default
+            user g who=cfo +guarded={guarded} -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e"
+        );
+        let mut family = Family::start(&text, IDLE);
+        family.members[0].may_stop = true;
+        if step == job {
+            family.caller("complete-job k $rate=2");
+        }
+        family.caller(&format!("complete a user=ann {first}; complete b user=bob {second}"));
+        says(&family.state(), "only because rate was overwritten");
+    }
+}
+
+#[test]
+fn an_approver_who_is_looked_up_only_once_stays() {
+    let text = "start s -> y\nxor y -> k [= approver = null], g default\njob k -> g
+        user g who==approver +guarded=amount -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(text, IDLE);
+    family.caller("complete-job k $approver=lea; return g user=lea to=initiator");
+    family.caller("complete s user=ines $amount=90; complete g user=lea");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_message_beside_an_undone_task_spares_no_guard() {
+    let text = format!(
+        "start s -> b\nboundary m on=b message=m key==1 keep -> z\nend z outcome=z
+        user b who=bob -> x\nxor x -> pay [= risk = \"low\"], g default\n{REST}"
+    );
+    let mut family = Family::start(&text, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("message m $risk=low; return b user=bob to=initiator");
+    family.caller("complete s user=ines $amount=9000; complete b user=bob");
+    says(&family.state(), STOPS);
 }

@@ -304,3 +304,16 @@ fn a_retract_sheds_no_approver_who_was_added_in_a_call() {
         assert_eq!(family.state(), then);
     }
 }
+
+#[test]
+fn who_was_added_to_a_temporary_step_keeps_their_say_at_its_node() {
+    for rules in ["who=cfo +autoSkip==amount<5000", "who=cfo,bob,eve +mode=vote +passAt=2"] {
+        let process = format!("start s -> a\nuser a who=ann -> b\nuser b {rules} -> e\nend e");
+        let mut family = Family::start(&process, IDLE);
+        family.caller("insert before=b who=zed user=ann; complete a user=ann; add b user=zed who=eve at=before");
+        family.caller("retract a user=ann; complete a user=ann; complete b user=zed");
+        assert_eq!(family.state(), "b", "{rules}");
+        family.caller("complete b user=eve decision=reject");
+        assert_eq!(family.state(), "rejected b", "{rules}");
+    }
+}

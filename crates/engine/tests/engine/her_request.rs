@@ -143,3 +143,42 @@ fn a_rework_that_fills_a_later_field_asks_again() {
         assert_eq!(family.state(), wanted, "{acts}");
     }
 }
+
+#[test]
+fn a_change_behind_her_place_is_not_hers_wherever_it_comes_from() {
+    let call = "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\"/>\
+        </extensionElements></callActivity>";
+    let caller = format!("start s -> a\n{OWN} -> c\n{call}\nflow c -> pay\n{PAY}");
+    for (who, wanted) in [("bob", "a"), ("ines", "pay")] {
+        let mut family =
+            Family::of(&caller, &format!("start s -> b\nuser b who={who} -> e\nend e"));
+        family
+            .caller("person boss; person bob; person ines leader=boss; start by=ines $amount=100");
+        family.child(&format!("complete b user={who} $amount=9000"));
+        assert_eq!(family.state(), wanted);
+    }
+    for (step, act) in
+        [("job k", "complete-job k $amount=9000"), ("user k who=bob", "set $amount=9000")]
+    {
+        let mut family = started(&format!("start s -> a\n{OWN} -> k\n{step} -> pay"));
+        family.caller(act);
+        assert_eq!(family.state(), "a", "{act}");
+    }
+    let mut family = started(&format!("start s -> k\njob k -> a\n{OWN} -> pay"));
+    family.caller("complete-job k $amount=9000");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_task_that_finds_somebody_by_her_name_is_not_hers() {
+    for (assignee, who, wanted) in [
+        ("if~initiator=\"ines\"~then~\"bob\"~else~\"boss\"", "bob", "pay"),
+        ("initiator", "ines", "b"),
+    ] {
+        let mut family = started(&format!(
+            "start s -> a\nuser a assignee=={assignee} -> b\nuser b who={who} +dedupe=all -> pay"
+        ));
+        family.caller(&format!("complete a user={who}"));
+        assert_eq!(family.state(), wanted);
+    }
+}

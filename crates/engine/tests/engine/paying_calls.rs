@@ -94,3 +94,25 @@ fn a_waiver_does_not_hold_for_a_later_payment() {
     assert!(!pays(&printed));
     says(&printed, "a calling process has");
 }
+
+#[test]
+fn a_condition_that_interrupts_comes_before_the_payment() {
+    let (call, limit) = ("CALL\nflow c -> z\nend z outcome=z", "condition==amount>1000");
+    let guard = "user g who=cfo +guarded=amount -> ge\nend ge outcome=z";
+    for process in [
+        format!(
+            "start s -> b\nuser b who=bob -> c\n{call}\nsub p event {{\nstart t {limit} -> g\n{guard}\n}}"
+        ),
+        format!("start s -> b\nuser b who=bob -> c\n{call}\nboundary t on=c {limit} -> g\n{guard}"),
+        format!(
+            "start s -> p\nsub p -> e {{\nstart ps -> b\nuser b who=bob -> c\n{call}\n}}\nend e outcome=z\nboundary t on=p {limit} -> g\n{guard}"
+        ),
+    ] {
+        for (amount, wanted) in [(9000, ("g", 1)), (900, ("c", 2))] {
+            let mut family =
+                Family::start(&process, "start s -> pay\njob pay pays=true -> e\nend e");
+            family.caller(&format!("complete b user=bob $amount={amount}"));
+            assert_eq!((family.state().as_str(), family.members.len()), wanted, "{process}");
+        }
+    }
+}

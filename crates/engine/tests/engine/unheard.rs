@@ -207,3 +207,18 @@ fn somebody_who_signs_beside_the_initiator_is_a_third_person() {
         assert!(family.state().contains(wanted), "{user}: {}", family.state());
     }
 }
+
+#[test]
+fn a_task_that_asks_nobody_answers_no_escalation() {
+    for rules in ["who=ines +onSelf=skip", "who=cfo +autoSkip==amount<500"] {
+        for (word, wanted) in [("escalate", UNHEARD), ("approve", "pay")] {
+            let process = format!(
+                "start s -> a\nuser a who=mia +guarded=amount -> x
+                xor x -> b [= decision = \"escalate\"], pay default\nuser b {rules} -> pay\n{PAY}"
+            );
+            let mut family = started(&process, ASKS);
+            family.caller(&format!("complete a user=mia decision={word}"));
+            assert!(family.state().contains(wanted), "{rules}: {}", family.state());
+        }
+    }
+}

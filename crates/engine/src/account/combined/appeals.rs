@@ -1,4 +1,5 @@
-//! Lines may hand a refusal to further people. Only these can overrule it, so a rule that passes them does not.
+//! Lines may hand a refusal, or a word such as `escalate`, to further people. Only these can answer it, so a rule that
+//! passes them does not.
 
 use std::collections::BTreeSet;
 
@@ -9,32 +10,67 @@ use super::inputs::spots_before;
 use super::said::{self, Said};
 use super::unread;
 use crate::account::recount::Retry;
-use crate::account::{Entry, Point, called, calls, can_approve, can_reach, refusals, tokens, way};
+use crate::account::{
+    Entry, Point, called, calls, can_approve, can_reach, refusals, tokens, way, weight, words,
+};
 use crate::approval::verdict;
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::event::Automatic;
 use crate::instance::Visit;
-use crate::people;
+use crate::{is_refusal, people};
 
 /// The debt of a task that has passed without asking anybody, if only a refusal has led there, and the flow has come
 /// to what an approval is for.
 pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    if !(state.account().has_refusal() || ctx.model.has_calls()) || !is_passed(ctx, visit) {
+    let has_word =
+        || state.decisions().iter().any(|it| !it.decision.as_deref().is_none_or(words::is_yes));
+    if !(state.account().has_refusal() || ctx.model.has_calls() || has_word())
+        || !is_passed(ctx, visit)
+    {
         return None;
     }
     let current = way::current(ctx.model.definition(), state, None);
     let mut earlier = spots_before(ctx, spot).into_iter().filter(|it| current.contains(it));
-    let refused = earlier.find(|it| {
-        refusals::lines_that_read(ctx, *it).is_some_and(|lines| is_unheard(ctx, *it, lines, visit))
+    let (refused, what) = earlier.find_map(|it| {
+        let refusal = refusals::lines_that_read(ctx, it).map(|lines| (lines, "refusal"));
+        let (lines, what) =
+            refusal.or_else(|| Some((lines_that_escalate(ctx, it, visit)?, "word")))?;
+        is_unheard(ctx, it, lines, visit).then_some((it, what))
     })?;
     let [refused, node] = [refused.visit(state), visit].map(|it| &ctx.element(it.element).id);
-    let told = format!("the refusal at {refused} has led to {node}, and nobody was asked there");
+    let told = format!("the {what} at {refused} has led to {node}, and nobody was asked there");
     // `autoSkip` leaves out no task that the flow has gone back to.
     let asks_then = visit.done.iter().any(|it| it.automatic == Some(Automatic::Skipped))
         && back::way_back_to(state, spot) == Some(spot);
     unread(ctx, spot, Vec::new(), told, (!asks_then).then_some(Retry::Impossible))
+}
+
+/// The lines that have read a word which leads to a task that an approval would spare.
+fn lines_that_escalate(ctx: &Ctx<'_>, said: Spot, to: &Visit) -> Option<Spot> {
+    let (state, visit) = (ctx.state(), said.visit(ctx.state()));
+    let word = visit
+        .done
+        .as_ref()?
+        .decision
+        .as_deref()
+        .filter(|it| !words::is_yes(it) && !is_refusal(it))?;
+    let reads = |it: &Spot| {
+        let lines = it.visit(state);
+        lines.decision.is_some() && !ctx.model.readers_at(Point::Out(lines.element)).is_empty()
+    };
+    let mut later =
+        (said.index..state.branch(said.branch).path.len()).map(|index| Spot { index, ..said });
+    // Unlike a refusal, such a word leaves the request to whoever approves next.
+    let is_heard = said::standing(ctx).iter().any(|it| {
+        it.gave > to.gave
+            && way::is_decision(ctx.element(it.element))
+            && !is_passed(ctx, it)
+            && !is_plain(ctx.element(it.element))
+    });
+    let asks = weight::asks_instead(ctx, visit.element, word).contains(&to.element);
+    later.find(reads).filter(|_| asks && !is_heard && !people::is_submission(ctx, to.element))
 }
 
 /// True for a task that has asked nobody, or a call with only such tasks.

@@ -7,9 +7,9 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
 use super::{Cause, Moment, Names, Recount, is_offered};
-use crate::account::{Point, called, calls, can_approve, choices};
+use crate::account::{Point, called, calls, can_approve, can_reach, choices, goes_out};
 use crate::ctx::Ctx;
-use crate::instance::{DECISION, Doer, EffectRecord, Instance, Visit, VisitId, is_digest};
+use crate::instance::{DECISION, Doer, EffectRecord, Given, Instance, Visit, VisitId, is_digest};
 use crate::model;
 use crate::rights::reserved::has_own_form;
 
@@ -33,7 +33,8 @@ fn is_job(record: &EffectRecord) -> bool {
 fn is_answer(ctx: &Ctx<'_>, visit: VisitId, name: &str) -> bool {
     let is_so_inside = |there: &Ctx<'_>| {
         let writes = there.state().account().given().get(name).into_iter().flatten();
-        let mut givers = writes.filter_map(|it| it.by.filter(|by| it.is_new || !is_echo(there, by.0, name)));
+        let mut givers = writes
+            .filter_map(|it| it.by.filter(|by| it.is_new || !is_echo(there, by.0, name, None)));
         givers.next_back().is_some_and(|it| is_answer(there, it, name))
     };
     match ctx.state().effects().get(visit).map(|it| &it.work) {
@@ -45,26 +46,41 @@ fn is_answer(ctx: &Ctx<'_>, visit: VisitId, name: &str) -> bool {
     }
 }
 
-/// True if a client may only have sent back what it had read: no form asks for the variable, and the task stands in for
-/// nothing, because every request passes it.
-fn is_echo(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+/// True if a client may only have sent back what it had read: no form asks for the variable, and the task does not
+/// stand in for the step that had given it.
+fn is_echo(ctx: &Ctx<'_>, task: ElementIndex, name: &str, giver: Option<ElementIndex>) -> bool {
     let definition = ctx.model.definition();
-    let is_optional = |start| start != element && can_approve(definition, Point::In(start), Some(element));
-    let is_task = matches!(ctx.element(element).kind, ElementKind::UserTask(_));
-    (is_task || definition.start == Some(element))
+    let is_optional =
+        |start| start != task && can_approve(definition, Point::In(start), Some(task));
+    // A call tells of its failure by a value, for which lines can choose a task.
+    let replaces = |giver| {
+        matches!(ctx.element(giver).kind, ElementKind::CallActivity(_))
+            || ctx.model.around(giver).any(|it| {
+                !can_reach(definition, [Point::Out(it)], Some(it)).contains(&Point::In(task))
+                    && ctx.model.around(task).all(|own| own != it)
+            })
+    };
+    let is_task = matches!(ctx.element(task).kind, ElementKind::UserTask(_));
+    (is_task || definition.start == Some(task))
         && !is_offered(ctx, name)
-        && !definition.start.is_some_and(is_optional)
+        && !(definition.start.is_some_and(is_optional) && giver.is_none_or(replaces))
 }
 
+/// True if a step makes a variable of other values. The mappings of a job or a wait hand on its answer.
 fn computes(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
     let source = ctx.element(element);
-    matches!(source.kind, ElementKind::CallActivity(_)) || model::results(source).any(|it| it == name)
+    matches!(source.kind, ElementKind::CallActivity(_))
+        || (model::results(source).any(|it| it == name)
+            && !goes_out(&source.kind)
+            && !waits_for_answer(ctx, element))
 }
 
 fn waits_for_answer(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     matches!(
         ctx.element(element).kind,
-        ElementKind::ReceiveTask { .. } | ElementKind::CatchEvent { .. }
+        ElementKind::ReceiveTask { .. }
+            | ElementKind::CatchEvent { .. }
+            | ElementKind::BoundaryEvent { .. }
     )
 }
 
@@ -91,30 +107,44 @@ impl<'c> Recount<'c, '_> {
 
     /// When variables got answers that are undone, and when somebody has set them since.
     pub(super) fn answers(&self) -> Vec<(u64, u8, Moment<'c>)> {
-        let (ctx, state, mut found) = (self.ctx, self.ctx.state(), Vec::new());
-        let visits = self.standing.iter().map(|it| it.visit(state));
+        let (ctx, account, mut found) = (self.ctx, self.ctx.state().account(), Vec::new());
+        let visits = self.standing.iter().map(|it| it.visit(ctx.state()));
         let standing = BTreeSet::from_iter(visits.map(|it| (it.element, it.number)));
-        let cut_at = state.account().cut_at();
-        for (name, writes) in state.account().given().iter() {
-            let mut is_left = false;
-            for write in writes {
-                let is_undone = |it: &VisitId| write.at < cut_at && !standing.contains(it);
-                match write.by {
-                    Some(by) if !write.is_new && is_echo(ctx, by.0, name) => {}
-                    Some(by) if is_undone(&by) && is_answer(ctx, by, name) => {
-                        is_left = (is_left || write.is_new) && **name != *DECISION;
-                        found.extend(is_left.then_some((write.at, 4, Moment::IsLeft(name, by.0))));
+        let is_undone = |by: VisitId, at: u64| {
+            at < account.cut_at()
+                && !standing.contains(&by)
+                && !account.is_passed_over_since(by.0, at)
+        };
+        for (name, writes) in account.given().iter().filter(|it| !self.is_of_request(it.0, it.1)) {
+            let mut left_by = None;
+            for &Given { at, by, is_new } in writes {
+                match by {
+                    Some(by) if !is_new && is_echo(ctx, by.0, name, left_by) => {}
+                    Some(by) if is_undone(by, at) && is_answer(ctx, by, name) => {
+                        left_by = (is_new || left_by.is_some()).then_some(by.0);
+                        found.extend(left_by.map(|by| (at, 5, Moment::IsLeft(name, by))));
                     }
                     // What the file computes of an undone answer is no new one.
-                    Some(by) if computes(ctx, by.0, name) => is_left = false,
+                    Some(by) if computes(ctx, by.0, name) => left_by = None,
                     _ => {
-                        is_left = false;
-                        found.push((write.at, 2, Moment::IsGiven(name)));
+                        left_by = None;
+                        found.push((at, 3, Moment::IsGiven(name)));
                     }
                 }
             }
         }
         found
+    }
+
+    /// True for a guarded variable that a form has, or that had a value before any answer. That only corrects it.
+    fn is_of_request(&self, name: &Arc<str>, writes: &[Given]) -> bool {
+        let had_value = |first: &Given| {
+            let [before, after] = [0, first.at + 1].map(|at| self.history.value_at(name, at));
+            before != after && before != Value::Null
+        };
+        **name == *DECISION
+            || ((self.ctx.model.field(name).is_some() || writes.first().is_some_and(had_value))
+                && choices::is_guarded(self.ctx, name))
     }
 
     /// An undone answer counts as the value before it, or as none.
@@ -128,7 +158,8 @@ impl<'c> Recount<'c, '_> {
         let value = known.map(|it| it.0.clone()).or(is_known.then_some(before));
         // It may still be true, unless it was about other values.
         let is_certain = self.changed_since(at).any(|it| choices::is_guarded(self.ctx, &it));
-        let cause = Cause { undone_at: Some(at), is_certain, is_of_answer: true, ..Cause::default() };
+        let cause =
+            Cause { undone_at: Some(at), is_certain, is_of_answer: true, ..Cause::default() };
         self.count.set(name, value.unwrap_or(Value::Null), cause);
         self.givers.insert(name.clone(), by);
     }

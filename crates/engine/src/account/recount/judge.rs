@@ -73,8 +73,16 @@ impl Recount<'_, '_> {
         {
             // `autoSkip` leaves out no task that the flow has gone back to.
             let opens = visit.done.is_some() && self.can_go_back_to(spot);
-            let restored = if is_for_old_values { cause.through.clone() } else { Names::new() };
-            let debt = self.debt(spot, &read, &cause, || opens.then_some(Retry::Restore(restored)));
+            let finds_people = ctx.model.asks_at(node).all(|it| {
+                evaluate::value_with(ctx, spot.branch, it, &both[0])
+                    .is_ok_and(|it| it != Value::Null)
+            });
+            let restored = match is_for_old_values {
+                true => finds_people.then(|| cause.through.clone()),
+                false => Some(Names::new()),
+            };
+            let debt =
+                self.debt(spot, &read, &cause, || restored.filter(|_| opens).map(Retry::Restore));
             self.found.extend(debt);
         }
         self.keep_answers(&[node]);
@@ -149,11 +157,13 @@ impl Recount<'_, '_> {
     pub(super) fn judge_changes(&mut self, to: Option<LocalId>) {
         let ctx = self.ctx;
         let overwritten = self.count.other.iter().filter(|it| !it.1.1.sources.is_empty());
-        let results = Variables::from_iter(overwritten.map(|(name, it)| (name.clone(), it.0.clone())));
+        let results =
+            Variables::from_iter(overwritten.map(|(name, it)| (name.clone(), it.0.clone())));
         if results.is_empty() {
             return;
         }
-        let mut then = Ctx::new(ctx.model, ctx.library, ctx.state(), ctx.now, ctx.limits, &Command::Cancel);
+        let mut then =
+            Ctx::new(ctx.model, ctx.library, ctx.state(), ctx.now, ctx.limits, &Command::Cancel);
         then.set_variables(Instance::ROOT_BRANCH, &results);
         let (names, known) = (Names::from_iter(results.into_keys()), rests::outdated(ctx, to));
         let Some(cause) = self.count.cause(&names) else { return };

@@ -28,7 +28,11 @@ fn feeds_guard(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     ctx.model.made_of(name).iter().any(|it| guards_source_of(ctx, node, it))
 }
 
-fn is_any_of_others(ctx: &Ctx<'_>, (branch, node): (LocalId, ElementIndex), counts: &dyn Fn(&str) -> bool) -> bool {
+fn is_any_of_others(
+    ctx: &Ctx<'_>,
+    (branch, node): (LocalId, ElementIndex),
+    counts: &dyn Fn(&str) -> bool,
+) -> bool {
     let in_caller = |caller: &Ctx<'_>, call| {
         let is_open = |it: &String| counts(it) && agreed_at(ctx, it) == 0;
         let counts = |name: &str| calls::handed(caller.model, call, name).iter().any(is_open);
@@ -90,7 +94,9 @@ fn is_by_others(ctx: &Ctx<'_>, is_early: Early<'_>, name: &str, after: u64, befo
     let state = ctx.state();
     let is_foreign = |at: u64, change: &Change, old: &Option<Value>| match &change.writer {
         Some(it) if !it.person.is_empty() => state.initiator() != Some(&it.person),
-        Some(call) if !change.is_by_person() => is_by_others_in_call(ctx, is_early, name, call.vote),
+        Some(call) if !change.is_by_person() => {
+            is_by_others_in_call(ctx, is_early, name, call.vote)
+        }
         _ if change.occasion == Occasion::Other && old.is_some() => {
             is_from_outside(ctx, is_early, name, at)
         }
@@ -107,12 +113,13 @@ fn is_by_others_in_call(ctx: &Ctx<'_>, is_early: Early<'_>, name: &str, ended_at
     let mut calls = ctx.state().effects().records().iter().filter(|it| it.1.revision == ended_at);
     calls.any(|(&(call, _), record)| {
         let Doer::Call(_, children) = &record.work else { return false };
-        let is_handed_back = |inner: &str| {
-            inner == name || calls::outer_name(ctx.model, call, inner) == Some(name)
-        };
+        let is_handed_back =
+            |inner: &str| inner == name || calls::outer_name(ctx.model, call, inner) == Some(name);
         let in_call = |there: &Ctx<'_>| {
             let changed = of_others(there, Instance::ROOT_BRANCH, &|_| is_early(call));
-            changed.iter().any(|it| there.model.made_of(&it.name).iter().any(|it| is_handed_back(it)))
+            changed
+                .iter()
+                .any(|it| there.model.made_of(&it.name).iter().any(|it| is_handed_back(it)))
         };
         children.iter().any(|it| called::inside(ctx, *it, in_call) == Some(true))
     })
@@ -134,5 +141,7 @@ fn is_from_outside(ctx: &Ctx<'_>, is_early: Early<'_>, name: &str, at: u64) -> b
 /// The elements that a request can come to before a node.
 fn before(ctx: &Ctx<'_>, node: ElementIndex) -> impl Fn(ElementIndex) -> bool {
     let definition = ctx.model.definition();
-    move |it| can_reach(definition, definition.start.map(Point::In), Some(node)).contains(&Point::In(it))
+    move |it| {
+        can_reach(definition, definition.start.map(Point::In), Some(node)).contains(&Point::In(it))
+    }
 }

@@ -9,7 +9,6 @@ use crate::command::Variables;
 use crate::event::{Event, Renumbering, TokenEvent, VariableEvent, WaitEvent};
 use crate::instance::apply::effect::may_belong_to_an_answer;
 use crate::instance::{Instance, SharedMap, VisitId};
-use crate::key::LocalId;
 
 /// One write of a variable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,12 +24,15 @@ pub(crate) struct Given {
 pub(super) struct Givers {
     /// Of the writes between two moves back: the last change, and the first write of each other element since.
     writes: SharedMap<Arc<str>, Vec<Given>>,
-    /// The branch that has just entered a node, got what it waited for, or had a vote.
-    pub(super) acting: Option<LocalId>,
+    /// The visit that has just begun, got what it waited for, or had a vote.
+    pub(super) acting: Option<VisitId>,
+    /// True from an event until a token moves. Its variables can come before its visit.
+    is_catching: bool,
 }
 
 impl Givers {
     pub(super) fn renumber(&mut self, new: &Renumbering) {
+        self.acting = None;
         for (name, all) in self.writes.clone().iter() {
             let moved = |(element, number): VisitId| Some((new.element(element)?, number));
             let all = all.iter().map(|it| Given { by: it.by.and_then(moved), ..*it });
@@ -49,22 +51,31 @@ impl Account {
 impl Instance {
     /// Enters a fact. This comes before the fact changes anything else.
     pub(in crate::instance) fn enter_giver(&mut self, event: &Event) {
-        self.account.givers.acting = match event {
+        let next = |element| (element, self.visits(element) + 1);
+        let (acting, is_catching) = match event {
             Event::Variable(VariableEvent::Set(it)) if it.region == Self::ROOT_REGION => {
                 return self.enter_given(&it.variables);
             }
-            Event::Token(TokenEvent::Entered(it)) => Some(it.branch),
+            Event::Token(TokenEvent::Entered(it)) => (Some(next(it.element)), false),
+            Event::Token(TokenEvent::FlowTaken(_)) => (None, false),
             Event::Wait(WaitEvent::SubscriptionFired(it)) => {
-                self.activity(it.subscription).map(|it| it.branch)
+                let Some(wait) = self.activity(it.subscription) else { return };
+                let own = self.last_visit(wait.branch).filter(|it| it.0 == wait.element);
+                (Some(own.unwrap_or_else(|| next(wait.element))), true)
             }
-            _ if self.account.is_writing() || may_belong_to_an_answer(event) => return,
-            _ => None,
+            _ if self.account.givers.is_catching
+                || self.account.is_writing()
+                || may_belong_to_an_answer(event) =>
+            {
+                return;
+            }
+            _ => (None, false),
         };
+        (self.account.givers.acting, self.account.givers.is_catching) = (acting, is_catching);
     }
 
     fn enter_given(&mut self, variables: &Variables) {
-        let acting = self.account.givers.acting.and_then(|it| self.last_visit(it));
-        let by = self.effects.answering.or(acting);
+        let by = self.effects.answering.or(self.account.givers.acting);
         let element = |by: Option<VisitId>| by.map(|it| it.0);
         let is_vote = self.account.writer.as_ref().is_some_and(|it| !it.person.is_empty());
         for (name, value) in variables {
