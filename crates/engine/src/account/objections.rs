@@ -44,7 +44,10 @@ pub(super) fn may_have_forgotten(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let (state, finished) = (ctx.state(), finished_at(ctx.state(), node));
     let since = state.account().submitted_at().max(finished.unwrap_or(0));
     let of_call = |there: &Ctx<'_>, shared: Shared| shared.request && forgets(there.state(), 0);
-    (state.lost_say_at(node).is_some_and(|it| it.1 > since) && forgets(state, since))
+    let may_have_objected = state.has_had_objection(node) || state.account().called(node).is_some();
+    (may_have_objected
+        && state.lost_say_at(node).is_some_and(|it| it.1 > since)
+        && forgets(state, since))
         || (finished.is_none() && earlier_call::replaced(ctx, of_call).contains(&true))
 }
 

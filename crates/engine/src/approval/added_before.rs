@@ -65,7 +65,12 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 }
 
 /// True if a branch has passed a task or call since a revision that the flow can come to before a node.
-fn has_passed_earlier_task(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> bool {
+pub(super) fn has_passed_earlier_task(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    since: u64,
+) -> bool {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let earlier = account::can_reach(definition, definition.start.map(Point::In), Some(node));
     account::current(definition, state, Some(branch)).into_iter().any(|spot| {

@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex};
 
-use super::{earlier_call, rules_of, vote};
+use super::{added_before, earlier_call, rules_of, vote};
 use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::element::repetition;
 use crate::event::{BackKind, UndoneBy};
-use crate::instance::{Instance, ItemState, Task, Transition, WorkItem};
+use crate::instance::{Instance, ItemState, Task, Transition, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::people::Opening;
 use crate::{REJECT, is_refusal};
@@ -52,10 +52,20 @@ fn lost_at(
     counts: Objection,
 ) -> BTreeSet<String> {
     let state = ctx.state();
-    let is_again = state.account().asked_again().any(|it| it == node);
+    let is_again = added_before::is_done_again(ctx, node);
+    // A decision is marked as undone only at the end of the step.
+    let is_just_undone = |it: &Transition| {
+        let stands = |visit: &Visit| visit.decided.iter().any(|own| own.revision == it.revision);
+        it.undone.is_none()
+            && it.revision < state.account().cut_at()
+            && state.item(it.task).is_none()
+            && !state.visits_that_stand().iter().any(|visit| stands(visit.1))
+    };
     let is_of_round = |it: &&Transition| {
         let is_here = open.is_some_and(|task| task.items.contains_key(&it.task));
-        is_here || (is_again && (is_undone_by_engine(it) || !counts(ctx, node, it)))
+        is_here
+            || (is_again
+                && (is_undone_by_engine(it) || !counts(ctx, node, it) || is_just_undone(it)))
     };
     let own = state.decisions().iter().filter(|it| it.element == node).filter(is_of_round);
     let earlier = earlier_call::decisions_at(ctx, node);
@@ -73,14 +83,18 @@ fn lost_at(
 /// the place that they could claim. Where one decision is enough, nobody else is asked.
 pub(super) fn hand_back(
     ctx: &Ctx<'_>,
-    (branch, node): (LocalId, ElementIndex),
+    node: ElementIndex,
     rules: &Approval,
     mut draft: Task,
 ) -> Task {
-    if repetition::is_run(ctx.state(), branch, node) {
-        return draft;
-    }
-    let (people, counts) = (objectors_at(ctx, node), vote::counting_part(rules, &draft));
+    let (mut people, counts) = (objectors_at(ctx, node), vote::counting_part(rules, &draft));
+    // One run of a repeated activity is enough for each of them.
+    people.retain(|person| {
+        let open = ctx.state().activities().iter().filter(|it| it.1.element == node);
+        let mut items =
+            open.filter_map(|it| ctx.state().task(*it.0)).flat_map(|it| it.items.values());
+        !items.any(|it| it.is_pending() && it.person() == Some(person))
+    });
     for person in &people {
         let may_claim = |(id, item): &(&LocalId, &Arc<WorkItem>)| {
             let opening = Opening::of(node, &draft, **id);
@@ -198,7 +212,9 @@ pub(crate) fn word_of(ctx: &Ctx<'_>, id: LocalId) -> String {
 pub(crate) fn may_have_forgotten_one(ctx: &Ctx<'_>, task: LocalId) -> bool {
     let (state, node) = (ctx.state(), ctx.state().activities()[&task].element);
     let forgets = |it: &Instance| it.decisions_gap() > 0 && it.account().has_refusal();
-    (forgets(state) && state.account().asked_again().any(|it| it == node))
+    (forgets(state)
+        && state.has_had_objection(node)
+        && state.account().asked_again().any(|it| it == node))
         || earlier_call::any_at(ctx, node, forgets)
 }
 

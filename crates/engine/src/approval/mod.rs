@@ -47,7 +47,7 @@ pub(crate) use permissions::{check_decides, check_holder};
 pub(crate) use reassign::{handover, reassign};
 pub(crate) use remind::remind;
 pub(crate) use reopened_task::{anew, before, interrupted, of_people, put_aside};
-pub(crate) use runs::add_run;
+pub(crate) use runs::{add_run, runs_still_owed};
 pub(crate) use signature::{check_signature, sign};
 pub(crate) use steps::{
     earlier_steps, has_step_behind, insert_step, open_step, remove_step, step_of,

@@ -60,7 +60,7 @@ pub(crate) fn open(
                     Some(_) if specs.is_empty() => Ok(nobody()),
                     _ => drafted(ctx, element, rules, data, &specs),
                 };
-                let named = named.map(|it| hand_back(ctx, (branch, element), rules, it));
+                let named = named.map(|it| hand_back(ctx, element, rules, it));
                 named.and_then(|it| Ok((with_added(ctx, element, it, &added, data)?, Vec::new())))
             }
             Err(why) => Err(why),

@@ -1,15 +1,18 @@
 //! Adds one more run to an open parallel multi-instance activity. This is like a fork that gets
-//! another branch before its join.
+//! another branch before its join. Like an added approver, it comes again when its activity opens again in the same round.
 
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
+use super::added_before::{has_passed_earlier_task, is_done_again};
+use super::earlier_call::{self, Shared};
 use super::permissions::check_holder;
 use crate::account::{Point, choices, still_to_come};
 use crate::command::Operator;
 use crate::ctx::Ctx;
 use crate::element::repetition;
-use crate::event::RunAdded;
+use crate::event::{BackKind, LoopPlan, RunAdded, UndoneBy};
+use crate::instance::Instance;
 use crate::key::LocalId;
 use crate::operation::{activity_of, check_bytes};
 use crate::rejection::Rejection;
@@ -72,6 +75,52 @@ pub(crate) fn add_run(
         repetition::make_runs(ctx, activity);
     }
     Ok(())
+}
+
+/// The added runs that a repeated activity needs again when a branch opens it with a plan.
+pub(crate) fn runs_still_owed(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    plan: &LoopPlan,
+) -> Vec<RunAdded> {
+    let (state, source) = (ctx.state(), ctx.element(element));
+    let moved = state.branch(branch).readmission.as_ref().map(|it| it.kind);
+    let is_retracted = |at: u64| {
+        let mut undone = state.decisions().iter().filter_map(|it| it.undone.as_ref());
+        state.account().submitted_at() < at
+            && undone
+                .any(|it| it.revision > at && it.operation == UndoneBy::Back(BackKind::Retract))
+    };
+    let is_same_round = |at: u64| {
+        let has_other_items =
+            ctx.model.read_by_runs(element).iter().any(|it| state.changed_at(it) > at);
+        !has_other_items && !has_passed_earlier_task(ctx, branch, element, at)
+    };
+    let stays = |at: u64| match moved {
+        Some(kind) => !kind.is_of_administrator(),
+        None => is_done_again(ctx, element) || is_retracted(at) || is_same_round(at),
+    };
+    let own = state.runs_added_at((branch, element)).filter(|it| stays(it.0));
+    let mut found = Vec::from_iter(own.map(|it| it.1.clone()));
+    if state.visits(element) == 1 && state.parent().is_some() {
+        let of_call = |there: &Ctx<'_>, shared: Shared| {
+            let node = earlier_call::same_node(ctx, element, there);
+            let node = node.filter(|it| shared.round && there.state().visits(*it) > 0)?;
+            let added = there.state().runs_added_at((Instance::ROOT_BRANCH, node));
+            Some(Vec::from_iter(added.map(|it| it.1.clone())))
+        };
+        found.extend(
+            earlier_call::replaced(ctx, of_call).into_iter().flatten().next().into_iter().flatten(),
+        );
+    }
+    // Whoever added work for a worker decides whether that is done again.
+    let asks_people = !matches!(source.kind, ElementKind::ServiceTask(_)) && !plan.sequential;
+    found.retain(|it| match (&plan.items, &it.item) {
+        (Some(Value::List(items)), Some(item)) => asks_people && !items.contains(item),
+        (items, item) => asks_people && items.is_none() && item.is_none(),
+    });
+    found
 }
 
 /// A node that guards the collection of an activity or what is made of that, and has decided or was left out. One more run of a task that pays nothing only asks one

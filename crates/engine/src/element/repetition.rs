@@ -16,13 +16,14 @@ use expr::Value;
 
 use super::{beans, boundary_event, user_task};
 use crate::account::refusals;
+use crate::approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::data::run_copies;
 use crate::event::{
     BranchEnded, BranchOpened, IncidentCode, LocalsSet, LoopCompleted, LoopOpened, LoopPaused,
-    LoopPlan, LoopRunDone, RegionOpened,
+    LoopPlan, LoopRunDone, RegionOpened, RunAdded,
 };
 use crate::flow::region;
 use crate::instance::{ActivityState, Instance, Loop, Measure, SharedMap, Stage};
@@ -131,7 +132,8 @@ pub(crate) fn open_planned(
     element: ElementIndex,
     plan: LoopPlan,
 ) {
-    let nothing = plan.total == Some(0);
+    let added = approval::runs_still_owed(ctx, branch, element, &plan);
+    let nothing = plan.total == Some(0) && added.is_empty();
     let activity = ctx.next_id();
     ctx.emit(LoopOpened { activity, branch, element, plan, at: ctx.now });
     user_task::give_name(ctx, activity, branch, element);
@@ -143,6 +145,9 @@ pub(crate) fn open_planned(
         activity: Some(activity),
         branches: Vec::new(),
     });
+    for run in added {
+        ctx.emit(RunAdded { activity, ..run });
+    }
     if nothing {
         return complete(ctx, activity);
     }

@@ -15,8 +15,8 @@ use crate::command::DefinitionRef;
 
 use crate::event::{
     ActivityEvent, AssignedHow, BackEvent, BackKind, CallEvent, ClosedHow, DebtKind, Event,
-    IncidentEvent, ItemChange, ItemChanged, NoteEvent, OutcomeClass, TaskEvent, TaskOrigin,
-    ThrowEvent, TokenEvent, VariableEvent,
+    IncidentEvent, ItemChange, ItemChanged, NoteEvent, OutcomeClass, RunAdded, TaskEvent,
+    TaskOrigin, ThrowEvent, TokenEvent, VariableEvent,
 };
 use crate::is_refusal;
 use crate::key::{Key, LocalId};
@@ -31,6 +31,7 @@ mod places;
 mod renumber;
 mod request;
 mod rule_book;
+mod runs;
 mod steps;
 
 pub(crate) use changes::{Change, Occasion, is_digest, kept};
@@ -99,6 +100,7 @@ struct Seldom {
     /// Who returns, if a decision in their task would be a new submit. Their changes count as one.
     returner: Option<Writer>,
     people: people::People,
+    added_runs: Vec<(people::Site, u64, RunAdded)>,
     covers: Vec<covers::Cover>,
     early_joins: BTreeMap<LocalId, joins::EarlyJoin>,
     lost_places: Vec<places::LostPlace>,
@@ -305,6 +307,7 @@ impl Instance {
                 self.enter_end_of_call(it.activity, false);
                 self.enter_dropped_return(it.activity);
             }
+            Event::Activity(event) => self.enter_runs(event),
             Event::Throw(ThrowEvent::Error(it)) if it.caught_by.is_some() => {
                 if let Place::Activity(call) = self.branch(it.branch).at {
                     self.enter_end_of_call(call, true);
@@ -421,12 +424,12 @@ impl Instance {
             TaskEvent::NodePassed(it) => {
                 self.enter_opening(it.element, true);
                 self.enter_choice((it.branch, it.element));
-                self.enter_decision(it.decision.as_deref());
+                self.enter_decision(None, it.decision.as_deref());
             }
             TaskEvent::ItemsAdded(it) => self.enter_covers_of_added(it.task, &it.items),
             TaskEvent::ItemChanged(it) => self.enter_item(it),
             TaskEvent::Decided(it) => {
-                self.enter_decision(it.decision.as_deref());
+                self.enter_decision(Some(it.task), it.decision.as_deref());
                 self.enter_end_of_task(it.task);
 
                 let last = self.last_transition.as_ref().filter(|_| it.automatic.is_none());
@@ -454,7 +457,7 @@ impl Instance {
         let revision = self.revision;
         match &it.change {
             ItemChange::Decided { decision, .. } => {
-                self.enter_decision(decision.as_deref());
+                self.enter_decision(self.item(it.item).map(|it| it.0), decision.as_deref());
                 self.enter_vote(it.item, it.by.as_deref());
                 if self.account.has_objected(it.item) {
                     self.account.seldom().objected.remove(&it.item);
@@ -469,7 +472,7 @@ impl Instance {
             }
             ItemChange::Closed(ClosedHow::Removed) => self.enter_removal(it.item, it.by.as_deref()),
             ItemChange::Inherited(what) => self.enter_heir(it.item, what),
-            ItemChange::Passed(_) => self.enter_decision(None),
+            ItemChange::Passed(_) => self.enter_decision(None, None),
             ItemChange::Assigned(to) => {
                 self.enter_handing(it.item, to.how, it.by.as_deref());
                 self.enter_cover_of_holder(it.item, to);
@@ -543,12 +546,6 @@ impl Instance {
         if self.item(item).is_some_and(|(_, it)| it.reminded_at.is_some()) {
             self.account.seldom().handed_on.insert(item);
         }
-    }
-
-    fn enter_decision(&mut self, word: Option<&str>) {
-        let account = &mut self.account;
-        (account.rested_at, account.decided_at) = (self.revision, self.revision);
-        account.has_refusal |= word.is_some_and(is_refusal);
     }
 
     fn enter_vote(&mut self, item: LocalId, by: Option<&str>) {

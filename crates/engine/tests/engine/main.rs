@@ -99,6 +99,7 @@ mod as_new;
 mod active_path;
 mod many_hands;
 mod rules_of_people;
+mod runs_again;
 mod what_is_drawn;
 mod search;
 mod proofs;

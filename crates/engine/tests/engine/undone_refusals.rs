@@ -436,3 +436,20 @@ fn a_correction_of_the_initiator_is_not_owed_when_its_round_is_forgotten() {
     }
     assert_eq!(family.state(), "completed e");
 }
+
+#[test]
+fn a_node_that_has_never_refused_has_no_forgotten_refusal() {
+    let board = Vec::from_iter((0..21).map(|it| format!("p{it}")));
+    let round = Vec::from_iter(board.iter().map(|it| format!("complete m user={it}"))).join("; ");
+    let process = format!(
+        "start s -> m\nuser m who={} +mode=all -> v\nuser v who=ann deadline=PT1H/pass -> w
+        user w who=bob +onReject=m -> pay\n{PAY}",
+        board.join(",")
+    );
+    let mut family = Family::start(&process, "start s -> e\nend e");
+    family.caller(&format!(
+        "{round}; complete v user=ann; complete w user=bob decision=reject; {round}"
+    ));
+    family.caller("wait 3600001; complete w user=bob");
+    assert_eq!(family.state(), "pay");
+}

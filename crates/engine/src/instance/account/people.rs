@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::event::{BackKind, ClosedHow, Renumbering, TaskOpened, TaskOrigin, VotePart, WentBack};
 use crate::instance::{ActivityState, Added, Instance, ItemState, Measure, Visit, WorkItem};
 use crate::key::LocalId;
-use crate::{RETURN, is_refusal};
+use crate::{RETURN, is_refusal, is_yes};
 
 /// A branch at a node.
 pub(super) type Site = (LocalId, ElementIndex);
@@ -25,6 +25,8 @@ pub(super) struct People {
     stand_ins: BTreeSet<(ElementIndex, String)>,
     /// The last visit of each node where people have had a say that does not stand, and when it was lost.
     lost_says: BTreeMap<ElementIndex, (u32, u64)>,
+    /// The nodes in whose tasks anything but a yes has ever been said.
+    objections: BTreeSet<ElementIndex>,
     /// The last move of an administrator, if it led to a node that was not on the way.
     detour: Option<Detour>,
     /// The open tasks and calls that the last retract has undone.
@@ -72,6 +74,7 @@ impl People {
         self.stand_ins = stand_ins.filter_map(|(at, it)| Some((new.element(at)?, it))).collect();
         let says = self.lost_says.iter();
         self.lost_says = says.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
+        self.objections = self.objections.iter().filter_map(|it| new.element(*it)).collect();
         self.detour = self.detour.and_then(|it| {
             Some(Detour { from: new.element(it.from)?, to: new.element(it.to)?, ..it })
         });
@@ -88,6 +91,22 @@ impl Instance {
     /// The same for all nodes.
     pub(crate) fn lost_says(&self) -> impl Iterator<Item = (ElementIndex, (u32, u64))> {
         self.people().into_iter().flat_map(|it| &it.lost_says).map(|(node, it)| (*node, *it))
+    }
+
+    /// False if nobody has ever said anything but yes in a task of a node.
+    pub(crate) fn has_had_objection(&self, node: ElementIndex) -> bool {
+        self.people().is_some_and(|it| it.objections.contains(&node))
+    }
+
+    /// A vote or a result is about to be recorded, in a task or without one.
+    pub(super) fn enter_decision(&mut self, task: Option<LocalId>, word: Option<&str>) {
+        let account = &mut self.account;
+        (account.rested_at, account.decided_at) = (self.revision, self.revision);
+        account.has_refusal |= word.is_some_and(is_refusal);
+        if let Some(task) = task.filter(|_| !word.is_none_or(is_yes)) {
+            let node = self.activities.get(&task).map(|it| it.element);
+            self.account.seldom().people.objections.extend(node);
+        }
     }
 
     /// True for a task or call that was open when the last move back, a retract, undid it.

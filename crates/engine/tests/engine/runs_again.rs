@@ -1,0 +1,79 @@
+//! A repeated activity that is asked again has the runs and the objections that it had.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+
+/// A run for each of `items`, behind Mia's task. A reject leads to a rejected end.
+fn started(people: &str, items: &str) -> Family {
+    let process = format!(
+        "start s -> m\nuser m who=mia +guarded=iban -> a
+        <userTask id=\"a\"><extensionElements><quorate:approval guarded=\"amount\"><quorate:participant {people}=\"= it\"/>\
+        </quorate:approval></extensionElements>\
+        <multiInstanceLoopCharacteristics quorate:collection=\"= items\" quorate:elementVariable=\"it\"/></userTask>
+        flow a -> x\nxor x -> no [= decision = \"reject\"], pay default
+        job pay pays=true -> e\nend e outcome=paid\nend no outcome=no rejected"
+    );
+    let mut family = Family::of(&process, IDLE);
+    family.caller("person lea groups=law; person lou groups=law; person ian groups=it; person fay groups=fin; person mia");
+    family
+        .caller(&format!("start by=ines $amount=100 $iban=1 $items={items}; complete m user=mia"));
+    family
+}
+
+/// Gives commands, each with the open work item of its person in the place of the node `a`. Whoever has none does nothing.
+fn play(family: &mut Family, acts: &str) {
+    for act in acts.split("; ") {
+        let person = act.split(' ').find_map(|it| it.strip_prefix("user="));
+        let instance = &family.members[0].instance;
+        let tasks = instance.activities().keys().filter_map(|it| instance.task(*it));
+        let own = tasks
+            .flat_map(|it| &it.items)
+            .find(|it| it.1.is_open() && it.1.data.assignee.as_deref() == person);
+        match own.map(|it| it.0.0) {
+            None if act.contains(" a ") => {}
+            item => drop(family.caller(&act.replace(" a ", &format!(" #{} ", item.unwrap_or(0))))),
+        }
+    }
+}
+
+#[test]
+fn an_added_run_comes_again_in_the_same_round() {
+    for (acts, wanted) in [
+        ("complete a user=fay; complete a user=ian $amount=9000", "a"),
+        (
+            "complete a user=lea decision=reject; complete a user=fay; complete a user=ian $amount=9000",
+            "a",
+        ),
+        ("complete a user=ian $iban=2; complete m user=mia", "a"),
+        ("retract m user=mia; complete m user=mia", "a"),
+        ("return a user=ian to=initiator; complete s user=ines; complete m user=mia", "pay"),
+    ] {
+        let mut family = started("users", r#"["ian","fay"]"#);
+        play(
+            &mut family,
+            &format!(
+                "add-run #5 item=\"lea\" user=ian; {acts}; complete a user=ian; complete a user=fay"
+            ),
+        );
+        assert_eq!(family.state(), wanted, "{acts}");
+        play(&mut family, "complete a user=lea");
+        assert_eq!(family.state(), "pay", "{acts}");
+    }
+}
+
+#[test]
+fn no_colleague_answers_for_the_undone_reject_of_a_run() {
+    for change in ["$amount=9000", "$iban=2; complete m user=mia"] {
+        let mut family = started("groups", r#"["law","fin","it"]"#);
+        play(
+            &mut family,
+            &format!(
+                "complete a user=lea decision=reject; complete a user=fay; complete a user=ian {change}"
+            ),
+        );
+        play(&mut family, "complete a user=lou; complete a user=fay; complete a user=ian");
+        assert_eq!(family.state(), "a", "{change}");
+        play(&mut family, "complete a user=lea");
+        assert_eq!(family.state(), "pay", "{change}");
+    }
+}
