@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
 use super::recount::Retry;
 use super::{
@@ -196,9 +196,14 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
         let how = if is_task { "reroute" } else { "correct" };
         return format!("{how} to {node}, resolve this incident with the old value, or skip it");
     }
+    let definition = ctx.model.definition();
+    let refuses = |it: &FlowIndex| !can_approve(definition, Point::In(definition.flow(*it).target), None);
     match (debt.kind, &debt.retry) {
+        (DebtKind::Value, Some(Retry::Lines(choice))) if choice.flows.iter().all(refuses) => {
+            return "resolve this incident to refuse the request, reroute the instance, or skip this incident".to_owned();
+        }
         (DebtKind::Word, Some(Retry::Lines(choice))) => {
-            let flows = choice.flows.iter().map(|it| ctx.model.definition().flow(*it));
+            let flows = choice.flows.iter().map(|it| definition.flow(*it));
             let targets = Vec::from_iter(flows.map(|it| ctx.element(it.target).id.as_str()));
             return format!("resolve this incident to go to {}, or skip it", targets.join(" and "));
         }

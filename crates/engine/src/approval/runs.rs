@@ -7,7 +7,7 @@ use expr::Value;
 use super::added_before::{has_passed_earlier_task, is_done_again};
 use super::earlier_call::{self, Shared};
 use super::permissions::check_holder;
-use crate::account::{Point, choices, still_to_come};
+use crate::account::{Point, calls, choices, still_to_come};
 use crate::command::Operator;
 use crate::ctx::Ctx;
 use crate::element::repetition;
@@ -97,9 +97,10 @@ pub(crate) fn runs_still_owed(
             ctx.model.read_by_runs(element).iter().any(|it| state.changed_at(it) > at);
         !has_other_items && !has_passed_earlier_task(ctx, branch, element, at)
     };
+    let is_task = matches!(source.kind, ElementKind::UserTask(_));
     let stays = |at: u64| match moved {
         Some(kind) => !kind.is_of_administrator(),
-        None => is_done_again(ctx, element) || is_retracted(at) || is_same_round(at),
+        None => is_done_again(ctx, element) || is_retracted(at) || (is_task && is_same_round(at)),
     };
     let own = state.runs_added_at((branch, element)).filter(|it| stays(it.0));
     let mut found = Vec::from_iter(own.map(|it| it.1.clone()));
@@ -114,8 +115,11 @@ pub(crate) fn runs_still_owed(
             earlier_call::replaced(ctx, of_call).into_iter().flatten().next().into_iter().flatten(),
         );
     }
-    // Whoever added work for a worker decides whether that is done again.
-    let asks_people = !matches!(source.kind, ElementKind::ServiceTask(_)) && !plan.sequential;
+    // Whoever added a payment, or work for a worker, decides whether that is done again.
+    let pays = |it| ctx.model.around(it).any(|at| at == element) && calls::leads_to_payment(ctx, it);
+    let asks_people = !found.is_empty() && !plan.sequential
+        && !matches!(source.kind, ElementKind::ServiceTask(_))
+        && !choices::all(ctx).any(pays);
     found.retain(|it| match (&plan.items, &it.item) {
         (Some(Value::List(items)), Some(item)) => asks_people && !items.contains(item),
         (items, item) => asks_people && items.is_none() && item.is_none(),

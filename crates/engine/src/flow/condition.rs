@@ -57,12 +57,12 @@ pub(crate) fn look_before_end(ctx: &mut Ctx<'_>, scope: LocalId) -> bool {
     fired && (state.is_alive(scope) || own.is_some_and(|it| state.activity(it).is_none()))
 }
 
-/// Checks the interrupting conditions before work goes out that pays, or that a guard may have to approve. True if one
-/// has ended the branch of that work.
+/// Checks the conditions before work goes out that pays, or that a guard may have to approve, if one of them interrupts.
+/// True if that has ended the branch of that work.
 pub(crate) fn look_before_work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
     let mut due = waiting(ctx);
-    due.retain(|(id, trigger)| interrupts(ctx, *id) && is_due(ctx, *id, *trigger));
-    if due.is_empty() || !(calls::leads_to_payment(ctx, element) || calls::has_guards(ctx)) {
+    due.retain(|(id, trigger)| is_due(ctx, *id, *trigger));
+    if !due.iter().any(|it| interrupts(ctx, it.0)) || !(calls::leads_to_payment(ctx, element) || calls::has_guards(ctx)) {
         return false;
     }
     ctx.in_order(|ctx| {

@@ -52,16 +52,24 @@ pub(crate) fn leads_away(ctx: &mut Ctx<'_>, branch: LocalId, host: ElementIndex)
 /// of that. True if one did.
 pub(crate) fn spares_call(ctx: &mut Ctx<'_>, branch: LocalId, call: ElementIndex) -> bool {
     let source = ctx.element(call);
+    if !matches!(source.kind, ElementKind::CallActivity(_)) || source.extras().repeat.is_some() {
+        return false;
+    }
+    let events = source.boundary.iter().copied();
+    let events = Vec::from_iter(events.filter(|it| holds(ctx, branch, *it, 0) == Ok(true)));
     let ends_it = |event: &ElementIndex| {
         matches!(ctx.element(*event).kind, ElementKind::BoundaryEvent { interrupting: true, .. })
-            && holds(ctx, branch, *event, 0) == Ok(true)
     };
-    let is_single_call =
-        matches!(source.kind, ElementKind::CallActivity(_)) && source.extras().repeat.is_none();
-    let event = source.boundary.iter().copied().filter(|_| is_single_call).find(ends_it);
-    let Some(event) = event.filter(|_| calls::leads_to_payment(ctx, call)) else { return false };
-    ctx.clear_locals(branch);
-    ctx.push(Move::Enter { branch, element: event });
+    let last = events.iter().position(ends_it).filter(|_| calls::leads_to_payment(ctx, call));
+    let Some(last) = last else { return false };
+    ctx.in_order(|ctx| {
+        for &element in &events[..last] {
+            let beside = boundary_event::open_beside(ctx, branch);
+            ctx.push(Move::Enter { branch: beside, element });
+        }
+        ctx.clear_locals(branch);
+        ctx.push(Move::Enter { branch, element: events[last] });
+    });
     true
 }
 

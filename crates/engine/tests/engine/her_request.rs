@@ -182,3 +182,11 @@ fn a_task_that_finds_somebody_by_her_name_is_not_hers() {
         assert_eq!(family.state(), wanted);
     }
 }
+
+#[test]
+fn a_status_that_a_worker_sets_is_no_change_of_her_request() {
+    let process = format!("start s -> a\nuser a who=ines +onSelf=skip +guarded=* -> pay\n{PAY}");
+    let mut family = Family::of(&process, ASKS);
+    family.caller("start by=ines $amount=100 $status=new; complete-job pay $status=paid");
+    assert_eq!(family.state(), "completed e");
+}
