@@ -197,7 +197,8 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
         return format!("{how} to {node}, resolve this incident with the old value, or skip it");
     }
     let definition = ctx.model.definition();
-    let refuses = |it: &FlowIndex| !can_approve(definition, Point::In(definition.flow(*it).target), None);
+    let refuses =
+        |it: &FlowIndex| !can_approve(definition, Point::In(definition.flow(*it).target), None);
     match (debt.kind, &debt.retry) {
         (DebtKind::Value, Some(Retry::Lines(choice))) if choice.flows.iter().all(refuses) => {
             return "resolve this incident to refuse the request, reroute the instance, or skip this incident".to_owned();

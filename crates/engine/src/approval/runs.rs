@@ -116,8 +116,10 @@ pub(crate) fn runs_still_owed(
         );
     }
     // Whoever added a payment, or work for a worker, decides whether that is done again.
-    let pays = |it| ctx.model.around(it).any(|at| at == element) && calls::leads_to_payment(ctx, it);
-    let asks_people = !found.is_empty() && !plan.sequential
+    let pays =
+        |it| ctx.model.around(it).any(|at| at == element) && calls::leads_to_payment(ctx, it);
+    let asks_people = !found.is_empty()
+        && !plan.sequential
         && !matches!(source.kind, ElementKind::ServiceTask(_))
         && !choices::all(ctx).any(pays);
     found.retain(|it| match (&plan.items, &it.item) {

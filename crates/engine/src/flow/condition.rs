@@ -62,7 +62,9 @@ pub(crate) fn look_before_end(ctx: &mut Ctx<'_>, scope: LocalId) -> bool {
 pub(crate) fn look_before_work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
     let mut due = waiting(ctx);
     due.retain(|(id, trigger)| is_due(ctx, *id, *trigger));
-    if !due.iter().any(|it| interrupts(ctx, it.0)) || !(calls::leads_to_payment(ctx, element) || calls::has_guards(ctx)) {
+    if !due.iter().any(|it| interrupts(ctx, it.0))
+        || !(calls::leads_to_payment(ctx, element) || calls::has_guards(ctx))
+    {
         return false;
     }
     ctx.in_order(|ctx| {

@@ -321,3 +321,27 @@ fn whoever_was_added_to_a_temporary_step_is_owed_in_the_next_call() {
     family.child("complete g user=law");
     assert_eq!(family.state(), "completed e");
 }
+
+#[test]
+fn a_later_call_pays_no_other_value_than_an_earlier_one_has_approved_and_kept() {
+    let called = "start s -> x\nxor x -> g [= stage = 1], u default
+        user g who=cfo +guarded=amount,iban -> e\nuser u who=clerk -> pay\njob pay pays=true -> e\nend e";
+    let call = |id: &str, stage: u32| {
+        format!(
+            "<callActivity id=\"{id}\" calledElement=\"child\"><extensionElements><camunda:in variables=\"all\"/>\
+            <camunda:in sourceExpression=\"${{{stage}}}\" target=\"stage\"/></extensionElements></callActivity>"
+        )
+    };
+    let caller = format!(
+        "start s -> k\n{}\nflow k -> c\n{}\nflow c -> e\nend e",
+        call("k", 1),
+        call("c", 2)
+    );
+    for (iban, is_paid) in [("a", true), ("z", false)] {
+        let mut family = Family::start(&caller, called);
+        family.child("complete g user=cfo $iban=a");
+        family.members[2].may_stop = true;
+        let told = family.child(&format!("complete u user=clerk $iban={iban}"));
+        assert_eq!(told.contains("offer jobs pay"), is_paid, "{told}");
+    }
+}

@@ -123,5 +123,5 @@ fn a_call_that_a_condition_spares_still_sets_off_its_other_events() {
         boundary n on=c condition==amount>10 keep -> a\nuser a who=audit +guarded=amount -> z
         boundary t on=c condition==amount>50 -> g\nuser g who=cfo +guarded=amount -> z";
     let family = Family::start(process, "start s -> pay\njob pay pays=true -> e\nend e");
-    assert_eq!((family.state().as_str(), family.members.len()), ("a, g", 1));
+    assert_eq!((family.state().as_str(), family.members.len()), ("g, a", 1));
 }

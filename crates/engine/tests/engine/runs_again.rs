@@ -63,14 +63,12 @@ fn an_added_run_comes_again_in_the_same_round() {
 
 #[test]
 fn no_colleague_answers_for_the_undone_reject_of_a_run() {
-    for change in ["complete a user=fay; complete a user=ian $amount=9000", "complete a user=ian $iban=2; complete m user=mia"] {
+    for change in [
+        "complete a user=fay; complete a user=ian $amount=9000",
+        "complete a user=ian $iban=2; complete m user=mia",
+    ] {
         let mut family = started("groups", r#"["law","fin","it"]"#);
-        play(
-            &mut family,
-            &format!(
-                "complete a user=lea decision=reject; {change}"
-            ),
-        );
+        play(&mut family, &format!("complete a user=lea decision=reject; {change}"));
         play(&mut family, "complete a user=lou; complete a user=fay; complete a user=ian");
         assert_eq!(family.state(), "a", "{change}");
         play(&mut family, "complete a user=lea");

@@ -222,3 +222,17 @@ fn a_task_that_asks_nobody_answers_no_escalation() {
         }
     }
 }
+
+#[test]
+fn a_skip_in_the_next_round_is_no_appeal() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> x\nxor x -> g [= amount > 50], o default
+        user g who=cfo +guarded=amount -> y\nxor y -> d [= decision = \"reject\"], o default
+        or o -> a [= amount < 50], t [= amount < 50], j default\nuser a who=ann +guarded=amount -> j
+        user t who=tom +guarded=amount +autoSkip==amount<10 -> j\nor j -> pay\n{PAY}"
+    );
+    let mut family = Family::start(&process, ASKS);
+    family.caller("complete d user=ines; complete g user=cfo decision=reject");
+    family.caller("complete d user=ines $amount=5; complete a user=ann");
+    assert_eq!(family.state(), "pay");
+}

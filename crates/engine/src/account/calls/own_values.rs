@@ -1,7 +1,7 @@
 //! A called instance can have another value than its caller has approved without any change: a calculated field,
 //! a default, an input mapping or a first write has given it one under the same name.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
@@ -38,6 +38,8 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
             names.extend(changed.filter(|it| !it.was_set()).map(|it| it.name.to_string()));
         }
         names.retain(differs);
+        let is_paid = at.is_some_and(|it| pays(ctx.element(it)));
+        let kept = if is_paid { kept_in_calls(ctx, branch, caller, &names) } else { Vec::new() };
         if names.is_empty() {
             return Vec::new();
         }
@@ -45,7 +47,7 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
             (approved_for_call(caller, call, false), approved(ctx, Some(branch), false));
         let later = rests::changed(caller.state(), call.branch, call.revision, 0);
         names.retain(|name| {
-            there.contains(name)
+            (there.contains(name) || kept.contains(name))
                 && !here.contains(name)
                 && later.iter().all(|it| *it.name != **name)
         });
@@ -57,6 +59,30 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
         names.into_iter().collect()
     });
     found.unwrap_or_default()
+}
+
+/// Those of some variables that a caller lacks, because an earlier call has approved another value and kept it.
+fn kept_in_calls(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    caller: &Ctx<'_>,
+    names: &BTreeSet<String>,
+) -> Vec<String> {
+    let visits = caller.state().visits_that_stand().into_iter().map(|it| it.1);
+    let last =
+        visits.filter(|it| it.left > 0).filter_map(|it| Some((it.element, *it.called.last()?)));
+    let calls = BTreeMap::from_iter(last);
+    let is_kept = |name: &&String| {
+        let has_other = |there: &Ctx<'_>| {
+            let value = there.state().variable(Instance::ROOT_BRANCH, name);
+            value.is_some()
+                && value != ctx.state().variable(branch, name)
+                && approved(there, None, false).contains(*name)
+        };
+        caller.state().variable(Instance::ROOT_BRANCH, name).is_none()
+            && calls.values().any(|it| called::inside(caller, *it, has_other) == Some(true))
+    };
+    names.iter().filter(is_kept).cloned().collect()
 }
 
 /// True if a variable has the value that the caller has under that name.

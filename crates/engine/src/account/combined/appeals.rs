@@ -148,7 +148,16 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
                 && !is_plain(ctx.element(passed.element))
         }
     };
+    // A line back to an earlier task begins a round, which owes what any round does.
+    let begins_round = |it: &&Visit| {
+        let mut standing = state.visits_that_stand().into_iter().map(|it| it.1);
+        it.gave < passed.gave
+            && !it.decided.is_empty()
+            && it.element != node
+            && standing.any(|own| own.element == it.element && own.gave < lines.gave)
+    };
     passed.gave > lines.gave
+        && !(ordinary.contains(&passed.element) && later.iter().any(begins_round))
         && appeals.contains(&passed.element)
         && !later.iter().any(has_decided)
         && appeals.is_disjoint(&ahead)

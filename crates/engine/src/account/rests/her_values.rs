@@ -27,7 +27,9 @@ struct Own<'o> {
 
 /// True if others have changed what a node guards since she last agreed to it, here or in a caller.
 pub(crate) fn has_others(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> bool {
-    is_any_of_others(ctx, (branch, node), names_none(rules_of(ctx, node)), &|name| feeds_guard(ctx, node, name))
+    is_any_of_others(ctx, (branch, node), names_none(rules_of(ctx, node)), &|name| {
+        feeds_guard(ctx, node, name)
+    })
 }
 
 fn feeds_guard(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
@@ -36,7 +38,8 @@ fn feeds_guard(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
 
 fn is_any_of_others(
     ctx: &Ctx<'_>,
-    (branch, node): (LocalId, ElementIndex), has_working_values: bool,
+    (branch, node): (LocalId, ElementIndex),
+    has_working_values: bool,
     counts: &dyn Fn(&str) -> bool,
 ) -> bool {
     let in_caller = |caller: &Ctx<'_>, call| {
@@ -44,7 +47,9 @@ fn is_any_of_others(
         let counts = |name: &str| calls::handed(caller.model, call, name).iter().any(is_open);
         is_any_of_others(caller, (Instance::ROOT_BRANCH, call), has_working_values, &counts)
     };
-    of_others(ctx, branch, Own { is_early: &before(ctx, node), has_working_values }).iter().any(|it| counts(&it.name))
+    of_others(ctx, branch, Own { is_early: &before(ctx, node), has_working_values })
+        .iter()
+        .any(|it| counts(&it.name))
         || weight::at_call(ctx, in_caller) == Some(true)
 }
 
@@ -58,7 +63,8 @@ pub(super) fn outdated_by(
     if rules_of(ctx, node).on_self != OnSelf::Skip {
         return Vec::new();
     }
-    let own = Own { is_early: &before(ctx, node), has_working_values: names_none(rules_of(ctx, node)) };
+    let own =
+        Own { is_early: &before(ctx, node), has_working_values: names_none(rules_of(ctx, node)) };
     let mut found = of_others(ctx, branch, own);
     found.retain(|it| feeds_guard(ctx, node, &it.name));
     let since = changed(ctx.state(), branch, chosen_at, 0);
@@ -100,9 +106,7 @@ fn is_by_others(ctx: &Ctx<'_>, own: Own<'_>, name: &str, after: u64, before: u64
     let state = ctx.state();
     let is_foreign = |at: u64, change: &Change, old: &Option<Value>| match &change.writer {
         Some(it) if !it.person.is_empty() => state.initiator() != Some(&it.person),
-        Some(call) if !change.is_by_person() => {
-            is_by_others_in_call(ctx, own, name, call.vote)
-        }
+        Some(call) if !change.is_by_person() => is_by_others_in_call(ctx, own, name, call.vote),
         _ if change.occasion == Occasion::Other && old.is_some() => {
             is_from_outside(ctx, own, name, at)
         }
@@ -122,7 +126,11 @@ fn is_by_others_in_call(ctx: &Ctx<'_>, own: Own<'_>, name: &str, ended_at: u64) 
         let is_handed_back =
             |inner: &str| inner == name || calls::outer_name(ctx.model, call, inner) == Some(name);
         let in_call = |there: &Ctx<'_>| {
-            let changed = of_others(there, Instance::ROOT_BRANCH, Own { is_early: &|_| (own.is_early)(call), ..own });
+            let changed = of_others(
+                there,
+                Instance::ROOT_BRANCH,
+                Own { is_early: &|_| (own.is_early)(call), ..own },
+            );
             changed
                 .iter()
                 .any(|it| there.model.made_of(&it.name).iter().any(|it| is_handed_back(it)))
@@ -151,6 +159,7 @@ fn is_from_outside(ctx: &Ctx<'_>, own: Own<'_>, name: &str, at: u64) -> bool {
 fn before(ctx: &Ctx<'_>, node: ElementIndex) -> impl Fn(ElementIndex) -> bool {
     let definition = ctx.model.definition();
     move |it| {
-        can_reach(definition, definition.start.map(Point::In), Some(node)).contains(&Point::In(it)) || !can_approve(definition, Point::Out(it), Some(node))
+        can_reach(definition, definition.start.map(Point::In), Some(node)).contains(&Point::In(it))
+            || !can_approve(definition, Point::Out(it), Some(node))
     }
 }
