@@ -81,7 +81,8 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
                 || undone.reasons.is_some_and(|it| !is_turned_by(ctx, node, &it))
         };
         let is_owed = ((is_left_out(ctx, node) && is_lost())
-            || (is_same && has_asked_nobody(ctx, node)))
+            || (is_same && has_asked_nobody(ctx, node))
+            || (has_refused && is_ad_hoc(ctx, node) && is_cut_off(ctx, node)))
             && !state.account().is_passed_over_since(node, id)
             && !waivers::covers(ctx, DebtKind::Decision, id);
         let reason = (has_refused && names.is_empty()).then(|| {
@@ -354,6 +355,16 @@ fn is_ad_hoc(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
             ElementKind::SubProcess { kind: SubProcessKind::AdHoc(_), .. }
         )
     })
+}
+
+/// True if the flow has gone on, and no visit of a node has come to a decision.
+fn is_cut_off(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let places = Vec::from_iter(tokens(ctx.state()).into_iter().map(|it| it.1));
+    let is_decided =
+        |it: &Visit| it.element == node && (it.done.is_some() || !it.called.is_empty());
+    !ctx.state().visits_that_stand().iter().any(|it| is_decided(it.1))
+        && ctx.state().activities().values().all(|it| it.element != node)
+        && !still_to_come(ctx.model.definition(), &places).contains(&node)
 }
 
 /// True if the flow has gone past a node of its main way, or has skipped it.

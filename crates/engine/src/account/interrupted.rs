@@ -10,14 +10,17 @@ mod other_way;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{Element, ElementIndex, ElementKind, Throw, Timer, Trigger};
+use bpmn::{Approval, Element, ElementIndex, ElementKind, OnReject, Throw, Timer, Trigger};
 
 use super::way::is_decision;
+use super::weight::{self, Weight};
 use super::words::{is_approval, is_yes};
 use super::{
     Entry, Point, called, calls, choices, derived, has_effect, objections, pays, refusals, waivers,
     way,
 };
+use crate::REJECT;
+use crate::approval::lost_refusals::objectors_at;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::element::event_sub_process;
@@ -362,6 +365,7 @@ fn unapproved_since<'c>(
     ctx: &'c Ctx<'_>,
     (spot, at): (Spot, u64),
     way: &[Spot],
+    is_against_refusal: bool,
 ) -> Option<Vec<&'c Visit>> {
     let state = ctx.state();
     let is_own = |other: &&Spot| {
@@ -376,18 +380,39 @@ fn unapproved_since<'c>(
     let own = Vec::from_iter(since.clone().filter(is_own).map(|it| it.visit(state)));
     let is_paid = own.iter().any(|it| calls::leads_to_payment(ctx, it.element));
     let mut approvers = since.filter(|it| !is_paid || is_own(it));
-    let stands_in = |it: &Visit| has_approved(ctx, it) && !is_routine(ctx, spot, it.element);
+    let stands_in = |it: &Visit| {
+        has_approved(ctx, it) && !is_routine(ctx, spot, it.element, is_against_refusal)
+    };
     (!waivers::covers(ctx, DebtKind::Decision, at)
         && !approvers.any(|it| stands_in(it.visit(state))))
     .then_some(own)
 }
 
-/// True for a task without rules of approval that follows a visit anyway. It does not stand in for a guard.
-fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex) -> bool {
+/// True for a task that follows a visit anyway. It overrules no refusal, and without rules of approval it does not stand
+/// in for a guard.
+fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex, is_against_refusal: bool) -> bool {
     let from = Point::Out(behind.visit(ctx.state()).element);
-    way::is_plain_task(ctx.element(task))
-        && calls::has_guards(ctx)
+    (is_against_refusal || (is_clerks(ctx, task) && calls::has_guards(ctx)))
         && without_events(ctx, [from]).contains(&Point::In(task))
+}
+
+/// True for a task whose file says nothing about approving. Field rights, deadlines, copies and returns do not.
+fn is_clerks(ctx: &Ctx<'_>, task: ElementIndex) -> bool {
+    let (rules, plain) = (rules_of(ctx, task), Approval::PLAIN);
+    let Approval { fields, has_split_fields, back, deadlines, copies, .. } = plain.clone();
+    way::is_plain_task(ctx.element(task))
+        || (rules != plain
+            && Approval { fields, has_split_fields, back, deadlines, copies, ..rules.clone() }
+                == *plain)
+}
+
+/// True if a refusal at a node is undone and unanswered, or in a vote that was cut off, and nobody could have overruled it.
+fn has_lost_final_refusal(ctx: &Ctx<'_>, node: ElementIndex, cut_at: u64) -> bool {
+    rules_of(ctx, node).on_reject != OnReject::Line
+        && weight::of(ctx, node, REJECT) == Weight::Ends
+        && (!objections::unanswered_at(ctx, node).is_empty()
+            || !objectors_at(ctx, node).is_empty()
+            || open_votes::has_reject(ctx, node, cut_at))
 }
 
 /// True if an instance that a visit has called, or one below it, has come to its end without such a node.
@@ -401,7 +426,7 @@ fn has_ended_without(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> bool {
             let source = there.element(visit.element);
             let terminates =
                 source.parent.is_none() && throws_of(source).contains(&Throw::Terminate);
-            let is_unapproved = |at| unapproved_since(there, (*spot, at), &way).is_some();
+            let is_unapproved = |at| unapproved_since(there, (*spot, at), &way, false).is_some();
             ended(there, *spot).is_some_and(|it| lacks_answer(&it) && is_unapproved(it.at))
                 || (terminates && lacks_answer(&WHOLE))
                 || (has_ended_without(there, visit, is_paid) && is_unapproved(visit.gave))
@@ -419,7 +444,14 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     // Few calls end early, and the way behind each of many runs is long. A payment would ask for the most.
     let found = ended(ctx, spot).or_else(|| has_ended_without(ctx, visit, true).then_some(call));
     let Some(found) = found else { return Vec::new() };
-    let Some(since) = unapproved_since(ctx, (spot, found.at), way) else { return Vec::new() };
+    let unapproved =
+        |is_against_refusal| unapproved_since(ctx, (spot, found.at), way, is_against_refusal);
+    let refused = || unapproved(true).filter(|_| ctx.state().account().has_refusal());
+    let Some((since, is_approved)) =
+        unapproved(false).map(|it| (it, false)).or_else(|| Some((refused()?, true)))
+    else {
+        return Vec::new();
+    };
     let elements = || since.iter().map(|it| it.element);
     let is_paid = elements().any(|it| calls::leads_to_payment(ctx, it));
     let mut nodes = unanswered(ctx, &found, is_paid);
@@ -427,7 +459,8 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
         nodes.push(visit.element);
     }
     nodes.retain(|node| {
-        stands_for(ctx, *node, elements())
+        (!is_approved || (is_paid && has_lost_final_refusal(ctx, *node, found.at)))
+            && stands_for(ctx, *node, elements())
             && (is_paid || !is_thrown(ctx, &found) || may_be_paid(ctx, &found, *node, &since))
     });
     let entry = |element| {

@@ -123,6 +123,10 @@ impl Lookup<'_> {
         let is_read = self.read.contains(head);
         let meant =
             like(head, &self.written).or_else(|| like(head, &self.read).filter(|_| !is_read));
+        // Spaces do not split a list.
+        let list = (!is_read && name.contains(' '))
+            .then(|| Vec::from_iter(name.split_whitespace()).join(","));
+        let meant = meant.or(list.as_deref());
         if meant.is_some() || (!is_read && form.iter().any(|it| !it.is_foreign)) {
             self.report(place, rule, name, "field or variable of this file", meant);
         }

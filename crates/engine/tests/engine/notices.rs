@@ -30,6 +30,7 @@ fn a_name_that_is_no_field_gets_a_notice() {
             "guarded names amout, which is no field or variable of this file. Write amount,",
         ),
         ("<quorate:approval guarded='total'/>", "guarded names total"),
+        ("<quorate:approval guarded='amount salary'/>", "Write amount,salary,"),
         ("<quorate:approval requires='Amount'/>", "Write amount,"),
         ("<quorate:approval signatureFor='aprove'/>", "Write approve,"),
         ("<quorate:field name='Salary' access='hidden'/>", "Write salary,"),

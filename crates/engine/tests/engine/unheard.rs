@@ -236,3 +236,28 @@ fn a_skip_in_the_next_round_is_no_appeal() {
     family.caller("complete d user=ines $amount=5; complete a user=ann");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn an_approver_who_follows_anyway_overrules_no_undone_reject() {
+    let timer = "g\nuser g who=cfo +guarded=amount -> b\nboundary t on=g duration=PT1H -> b";
+    let ad_hoc = "p\n<adHocSubProcess id=\"p\" quorate:activeElements=\"= [&quot;g&quot;]\">
+        user g who=cfo +guarded=amount\n<completionCondition>= false</completionCondition>\n</adHocSubProcess>\nflow p -> b";
+    for (first, closes, ends) in [
+        (timer, "", "wait 3600000"),
+        (ad_hoc, "; complete-ad-hoc p cancel", "complete-ad-hoc p cancel"),
+    ] {
+        let process = format!(
+            "start s -> {first}\nuser b who=bob -> x\nxor x -> no [= decisions.g = \"reject\"], pay default
+            end no outcome=no rejected\n{PAY}"
+        );
+        for (word, wanted) in [("reject", "g lacks the approval"), ("approve", "pay")] {
+            let mut family = started(&process, ASKS);
+            family.caller(&format!("complete g user=cfo decision={word}{closes}"));
+            family.caller(&format!(
+                "return b user=bob to={}; {ends}; complete b user=bob",
+                &first[..1]
+            ));
+            assert!(family.state().contains(wanted), "{first} {word}: {}", family.state());
+        }
+    }
+}

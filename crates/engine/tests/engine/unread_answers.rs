@@ -203,7 +203,11 @@ fn a_deadline_that_leads_to_other_people_owes_nobody_whose_turn_had_not_come() {
 
 #[test]
 fn a_routine_task_does_not_stand_in_for_a_guard_that_an_early_end_cuts_off() {
-    for (post, wanted) in [("assignee=dan", "g lacks the approval"), ("who=dan", "pay")] {
+    for (post, wanted) in [
+        ("assignee=dan", "g lacks the approval"),
+        ("assignee=dan deadline=P1D/remind field=amount:read", "g lacks the approval"),
+        ("who=dan", "pay"),
+    ] {
         let process = format!(
             "start s -> p\nsub p -> post {{\nstart ps -> f\nand f -> g, side
             user g who=cfo +guarded=amount -> h\nuser h assignee=clerk -> pe\nend pe
