@@ -209,6 +209,8 @@ pub fn main() -> ExitCode {
             failed(&Coded::unavailable("RUNTIME", format!("no runtime: {error}")));
         }
     };
+    let is_node =
+        matches!(cli.command, Command::Dev(_) | Command::Standalone { .. } | Command::Server(_));
     let outcome = runtime.block_on(async {
         let outcome = match cli.command {
             Command::Client(command) => return Ok(typed.run(*command).await),
@@ -245,7 +247,9 @@ pub fn main() -> ExitCode {
     });
     runtime.shutdown_background();
     logging::finish();
-    outcome.unwrap_or_else(|error| failed(&error))
+    let code = outcome.unwrap_or_else(|error| failed(&error));
+    // A check of the files may still be opening a database.
+    if is_node { end(0) } else { code }
 }
 
 /// Prints a long text, however slowly a pager reads it. The reader may leave before its end.
