@@ -17,8 +17,8 @@ use super::shared_lines::has_fallen_through;
 use super::trail::Trail;
 use super::versions::had_other_terms;
 use super::{
-    Entry, Point, calls, can_reach, choices, copies, handed_in, refusals, refused_ends, rests, way,
-    words,
+    Entry, Point, calls, can_reach, choices, copies, handed_in, refusals, refused_ends, rests,
+    unfinished_calls, way, words,
 };
 use crate::back::Spot;
 use crate::command::{Command, DefinitionRef, Variables};
@@ -478,12 +478,11 @@ fn not_handed_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let children = visit.called.iter().copied().chain(broken_off.map(|it| it.child));
     let differing = |there: &Ctx<'_>| {
         let mut changed = changed_under_guard(there);
-        changed.extend(calls::have_chosen_people(there));
-        changed.retain(|it| !(is_mapped_back && comes_back(ctx, spot, call, it)));
+        changed.extend(with_values(there, calls::have_chosen_people(there)));
+        changed.retain(|it| !(is_mapped_back && comes_back(ctx, spot, call, &it.0)));
         let differs = |(name, value): &(&Arc<str>, &Value)| {
             let names = calls::handed(ctx.model, visit.element, name);
-            let mut changed = changed.iter().filter(|it| names.iter().any(|name| **name == ***it));
-            changed.any(|it| there.state().variable(Instance::ROOT_BRANCH, it) != Some(value))
+            changed.iter().any(|it| names.iter().any(|name| **name == *it.0) && it.1 != **value)
         };
         own.iter().filter(differs).map(|(name, _)| name.to_string()).collect::<Vec<_>>()
     };
@@ -496,9 +495,10 @@ fn not_handed_back(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     })
 }
 
-/// The variables that have changed in an instance and were approved there. If it has completed, also those that a
-/// person or a command has changed, so that its lines may have left out who guards them.
-fn changed_under_guard(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
+/// The variables that have changed in an instance or in its unfinished calls and were approved there, with those
+/// values. If it has completed, also those that a person or a command has changed, so that its lines may have left
+/// out who guards them.
+pub(super) fn changed_under_guard(ctx: &Ctx<'_>) -> Vec<(Arc<str>, Value)> {
     let (state, approved) = (ctx.state(), calls::approved(ctx, None, false));
     let has_completed = state.outcome().is_some_and(|it| it.class == OutcomeClass::Completed);
     let is_entered = |name: &str| {
@@ -514,7 +514,16 @@ fn changed_under_guard(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
                 && is_entered(&it.name)
                 && calls::is_guarded_or_ruled(ctx, &it.name))
     });
-    changed.into_iter().map(|it| it.name).collect()
+    let mut found = with_values(ctx, changed.into_iter().map(|it| it.name));
+    if !has_completed {
+        found.extend(unfinished_calls::approved_otherwise(ctx));
+    }
+    found
+}
+
+fn with_values(ctx: &Ctx<'_>, names: impl IntoIterator<Item = Arc<str>>) -> Vec<(Arc<str>, Value)> {
+    let value = |name: &str| ctx.state().variable(Instance::ROOT_BRANCH, name).cloned();
+    names.into_iter().map(|it| (it.clone(), value(&it).unwrap_or(Value::Null))).collect()
 }
 
 pub(super) fn takes_all(source: &Element, call: &CallActivity) -> bool {

@@ -12,7 +12,7 @@ use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 use super::way::is_decision;
 use super::{
     Entry, Point, called, calls, can_approve, can_reach, choices, has_effect, refusals, rests,
-    still_to_come, tokens, waivers, way,
+    still_to_come, tokens, unfinished_calls, waivers, way,
 };
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -126,7 +126,11 @@ fn undecided_calls(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
         let ActivityState::Call(call) = &it.state else { return false };
         ctx.model.is_main(it.element)
             && !state.is_of_another_run(it.branch, branch)
-            && call.child.is_some_and(|it| called::inside(ctx, it, is_undecided) == Some(true))
+            && it.branch != branch
+            && call.child.is_some_and(|child| {
+                called::inside(ctx, child, is_undecided) == Some(true)
+                    || !unfinished_calls::approved_in(ctx, (it.element, child)).is_empty()
+            })
     });
     open.map(|it| it.1.element).collect()
 }
@@ -189,7 +193,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
         ctx.model.speaks_for_request(*it) || calls::leads_to_payment(ctx, element)
     };
     nodes.extend(about_to_refuse(ctx, branch).into_iter().filter(counts));
-    if refusals::was_set_off(ctx, branch, 0) && calls::leads_to_payment(ctx, element) {
+    if state.activities().sum(Measure::Calls) > 0 && calls::leads_to_payment(ctx, element) {
         nodes.extend(undecided_calls(ctx, branch));
     }
     // Another token may have a temporary step at a node that this one has passed, or still bring one there.

@@ -12,7 +12,7 @@ use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
     elsewhere, handed_in, interrupted, locals, lost_events, open_work, pays, recount, refusals,
-    rests, tokens, waivers, way,
+    rests, tokens, unfinished_calls, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -70,6 +70,10 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
     found.retain(|it| ctx.model.is_main(element) || !ctx.model.is_main(it.element));
     let mut others = elsewhere::unsettled(ctx, branch, element);
     others.extend(locals::hidden(ctx, branch, element));
+    let is_payment = calls::leads_to_payment(ctx, element);
+    if is_payment {
+        others.extend(unfinished_calls::in_replaced_flow(ctx));
+    }
     others.extend(copies::missing_at(ctx, branch, element));
     others.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
     found.extend(others);
@@ -84,7 +88,6 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
             ..Entry::new(DebtKind::Value, ctx.state(), spot, calls::OF_CALLERS)
         });
     }
-    let is_payment = calls::leads_to_payment(ctx, element);
     if is_payment {
         let mut beside = refusals::before_payment(ctx, branch);
         beside.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
@@ -164,6 +167,7 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
 pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex, outcome: &str) -> bool {
     let mut found = missing(ctx, None);
     let mut others = rests::outdated_in_replaced_flow(ctx);
+    others.extend(unfinished_calls::in_replaced_flow(ctx));
     others.extend(copies::left_inside(ctx, None, element));
     others.retain(|it| interrupted::means_approval(ctx, it.element, outcome));
     found.extend(others);

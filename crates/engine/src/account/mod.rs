@@ -21,6 +21,7 @@ pub(crate) mod rests;
 pub(crate) mod reused;
 pub(crate) mod levels;
 mod times;
+mod unfinished_calls;
 mod versions;
 pub(crate) mod skipped;
 pub(crate) mod interrupted;
@@ -190,7 +191,11 @@ impl Entry {
                 format!("{names} has changed since an administrator waived {node}")
             }
             _ if called::kept_there(ctx, self.spot).is_some() => {
-                format!("{names} was approved with another value in the process that {node} called")
+                let hint =
+                    if rests::is_replaced(ctx, self.element) { ": set it to that" } else { "" };
+                format!(
+                    "{names} was approved with another value in the process that {node} called{hint}"
+                )
             }
             _ if rests::is_replaced(ctx, self.element) => {
                 format!(

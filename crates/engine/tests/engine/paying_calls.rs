@@ -125,3 +125,63 @@ fn a_call_that_a_condition_spares_still_sets_off_its_other_events() {
     let family = Family::start(process, "start s -> pay\njob pay pays=true -> e\nend e");
     assert_eq!((family.state().as_str(), family.members.len()), ("g, a", 1));
 }
+
+const GUARD_THEN_KIM: &str =
+    "start s -> g\nuser g who=cfo +guarded=amount -> k\nuser k who=kim -> e\nend e";
+
+#[test]
+fn a_payment_beside_a_call_waits_while_its_guard_has_another_value_or_none() {
+    let process = "start s -> f\nand f -> c, w\nuser w who=wes -> pay\njob pay pays=true -> j
+        CALL\nflow c -> j\nand j -> e\nend e";
+    for (acts, waits) in [
+        ("complete g user=cfo", false),
+        ("complete g user=cfo $amount=5", true),
+        ("complete g user=cfo; return k user=kim to=g", true),
+        ("complete g user=cfo; retract g user=cfo", true),
+        ("complete g user=cfo; complete k user=kim $amount=5", true),
+    ] {
+        let mut family = Family::start(process, GUARD_THEN_KIM);
+        family.child(acts);
+        let told = family.caller("complete w user=wes");
+        assert_eq!(!told.contains("offer jobs pay"), waits, "{acts}: {told}");
+        if waits && family.members[1].nodes() == ["g"] {
+            family.child("complete g user=cfo");
+        }
+        family.child("complete k user=kim");
+        assert!(!family.caller("complete-job pay").starts_with('!'), "{acts}");
+        assert_eq!(family.state(), "completed e");
+    }
+}
+
+#[test]
+fn a_flow_that_replaces_a_call_pays_only_what_its_guard_has_approved() {
+    let process = "start s -> c\nCALL\nflow c -> e\nend e outcome=e
+        sub p event {\nstart t duration=PT1H -> pay\njob pay pays=true -> pe\nend pe outcome=e\n}";
+    for (amount, wanted) in [(100, "pay"), (5, "amount was approved with another value")] {
+        let mut family = Family::start(process, GUARD_THEN_KIM);
+        family.members[0].may_stop = true;
+        family.child(&format!("complete g user=cfo $amount={amount}"));
+        family.caller("wait 3600000");
+        assert!(family.state().contains(wanted), "{}", family.state());
+    }
+}
+
+#[test]
+fn a_value_that_was_approved_two_calls_down_outlasts_a_timer() {
+    let process = "start s -> c
+        <callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\"/></extensionElements></callActivity>
+        flow c -> pay\nboundary t on=c duration=PT1H -> pay\njob pay pays=true -> e\nend e";
+    let middle = "start s -> w\nuser w who=wes -> c
+        <callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"inner\"/></extensionElements></callActivity>
+        flow c -> e\nend e";
+    for (amount, wanted) in [(100, "pay"), (5, "amount was approved with another value")] {
+        let mut family = Family::of(process, middle);
+        family.members[0].may_stop = true;
+        family.members[0].library.inner = Some(crate::support::model(GUARD_THEN_KIM));
+        family.caller("deploy inner=1; start by=ines $amount=100");
+        family.child("complete w user=wes");
+        family.child(&format!("complete g user=cfo $amount={amount}"));
+        family.caller("wait 3600000");
+        assert!(family.state().contains(wanted), "{}", family.state());
+    }
+}

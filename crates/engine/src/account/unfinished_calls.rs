@@ -1,0 +1,56 @@
+//! A call that is still running, or that an event has broken off, has handed nothing back. What its guards have
+//! approved counts for the payments of its caller all the same.
+
+use std::sync::Arc;
+
+use bpmn::ElementIndex;
+use expr::Value;
+
+use super::{Entry, called, calls, rests};
+use crate::back::Spot;
+use crate::ctx::Ctx;
+use crate::instance::{ActivityState, Instance, Measure};
+use crate::key::Key;
+
+fn running(ctx: &Ctx<'_>) -> Vec<(ElementIndex, Key)> {
+    let open = ctx.state().activities().having(Measure::Calls);
+    let child = |state: &ActivityState| match state {
+        ActivityState::Call(call) => call.child,
+        _ => None,
+    };
+    open.filter_map(|(_, it)| Some((it.element, child(&it.state)?))).collect()
+}
+
+/// The variables of an instance for which a guard in such a call, however deep, has approved another value.
+pub(super) fn approved_otherwise(ctx: &Ctx<'_>) -> Vec<(Arc<str>, Value)> {
+    let visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+    let broken_off =
+        visits.filter_map(|it| Some((it.element, ctx.state().account().broken_off(it)?.child)));
+    running(ctx).into_iter().chain(broken_off).flat_map(|it| approved_in(ctx, it)).collect()
+}
+
+/// Those of one call.
+pub(super) fn approved_in(
+    ctx: &Ctx<'_>,
+    (call, child): (ElementIndex, Key),
+) -> Vec<(Arc<str>, Value)> {
+    let approved = called::inside(ctx, child, called::changed_under_guard).into_iter().flatten();
+    let outer = approved.filter_map(|(name, value)| {
+        let name = calls::outer_name(ctx.model, call, &name)?;
+        let own = ctx.state().variable(Instance::ROOT_BRANCH, name)?;
+        (*own != value).then(|| (name.into(), value))
+    });
+    outer.collect()
+}
+
+/// The debts of the calls in a flow that an event sub-process has replaced.
+pub(super) fn in_replaced_flow(ctx: &Ctx<'_>) -> Vec<Entry> {
+    let state = ctx.state();
+    let way = if ctx.model.has_calls() { state.way() } else { Vec::new() };
+    let is_replaced = |spot: &Spot| {
+        let visit = spot.visit(state);
+        state.account().broken_off(visit).is_some() && rests::is_replaced(ctx, visit.element)
+    };
+    let spots = way.into_iter().map(|(branch, index)| Spot { branch, index });
+    spots.filter(is_replaced).filter_map(|it| called::kept_there(ctx, it)).collect()
+}
