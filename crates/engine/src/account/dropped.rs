@@ -10,7 +10,7 @@ mod reasons;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Mode, SubProcessKind};
+use bpmn::{ElementIndex, ElementKind, Mode, OnReject, SubProcessKind};
 use expr::Value;
 
 use super::objections::{self, Called};
@@ -357,12 +357,13 @@ fn is_ad_hoc(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     })
 }
 
-/// True if the flow has gone on, and no visit of a node has come to a decision.
+/// True if the flow has gone on, and no visit of a node whose reject is final has come to a decision.
 fn is_cut_off(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let places = Vec::from_iter(tokens(ctx.state()).into_iter().map(|it| it.1));
     let is_decided =
         |it: &Visit| it.element == node && (it.done.is_some() || !it.called.is_empty());
-    !ctx.state().visits_that_stand().iter().any(|it| is_decided(it.1))
+    rules_of(ctx, node).on_reject != OnReject::Line
+        && !ctx.state().visits_that_stand().iter().any(|it| is_decided(it.1))
         && ctx.state().activities().values().all(|it| it.element != node)
         && !still_to_come(ctx.model.definition(), &places).contains(&node)
 }

@@ -193,7 +193,12 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
         ctx.model.speaks_for_request(*it) || calls::leads_to_payment(ctx, element)
     };
     nodes.extend(about_to_refuse(ctx, branch).into_iter().filter(counts));
-    if state.activities().sum(Measure::Calls) > 0 && calls::leads_to_payment(ctx, element) {
+    // Calls that have begun side by side do not wait for each other.
+    let has_begun = || state.activities().having(Measure::Calls).any(|it| it.1.branch == branch);
+    if state.activities().sum(Measure::Calls) > 0
+        && calls::leads_to_payment(ctx, element)
+        && (!has_begun() || refusals::was_set_off(ctx, branch, 0))
+    {
         nodes.extend(undecided_calls(ctx, branch));
     }
     // Another token may have a temporary step at a node that this one has passed, or still bring one there.

@@ -406,13 +406,11 @@ fn is_clerks(ctx: &Ctx<'_>, task: ElementIndex) -> bool {
                 == *plain)
 }
 
-/// True if a refusal at a node is undone and unanswered, or in a vote that was cut off, and nobody could have overruled it.
-fn has_lost_final_refusal(ctx: &Ctx<'_>, node: ElementIndex, cut_at: u64) -> bool {
+/// True if a refusal at a node is undone and unanswered, and nobody could have overruled it.
+fn has_lost_final_refusal(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     rules_of(ctx, node).on_reject != OnReject::Line
         && weight::of(ctx, node, REJECT) == Weight::Ends
-        && (!objections::unanswered_at(ctx, node).is_empty()
-            || !objectors_at(ctx, node).is_empty()
-            || open_votes::has_reject(ctx, node, cut_at))
+        && (!objections::unanswered_at(ctx, node).is_empty() || !objectors_at(ctx, node).is_empty())
 }
 
 /// True if an instance that a visit has called, or one below it, has come to its end without such a node.
@@ -458,8 +456,15 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     if nodes.is_empty() && has_ended_without(ctx, visit, is_paid) {
         nodes.push(visit.element);
     }
+    // A reject in an unfinished vote was not final, so any approver may decide instead.
+    let has_approver =
+        || since.iter().any(|it| has_approved(ctx, it) && !is_clerks(ctx, it.element));
+    let is_refused = |node| {
+        has_lost_final_refusal(ctx, node)
+            || (open_votes::has_reject(ctx, node, found.at) && !has_approver())
+    };
     nodes.retain(|node| {
-        (!is_approved || (is_paid && has_lost_final_refusal(ctx, *node, found.at)))
+        (!is_approved || (is_paid && is_refused(*node)))
             && stands_for(ctx, *node, elements())
             && (is_paid || !is_thrown(ctx, &found) || may_be_paid(ctx, &found, *node, &since))
     });

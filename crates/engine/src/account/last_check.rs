@@ -75,6 +75,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
         others.extend(unfinished_calls::in_replaced_flow(ctx));
     }
     others.extend(copies::missing_at(ctx, branch, element));
+    others.retain(|it| !unfinished_calls::is_met(ctx, it));
     others.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
     found.extend(others);
     let mut names = calls::changed_against_callers(ctx, branch);
@@ -169,7 +170,9 @@ pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex, outcome: &str)
     let mut others = rests::outdated_in_replaced_flow(ctx);
     others.extend(unfinished_calls::in_replaced_flow(ctx));
     others.extend(copies::left_inside(ctx, None, element));
-    others.retain(|it| interrupted::means_approval(ctx, it.element, outcome));
+    others.retain(|it| {
+        interrupted::means_approval(ctx, it.element, outcome) && !unfinished_calls::is_met(ctx, it)
+    });
     found.extend(others);
     let Some(message) = message(ctx, &found) else { return false };
     ctx.raise(None, Instance::ROOT_BRANCH, element, IncidentCode::NotEarned, message);

@@ -9,6 +9,7 @@ use expr::Value;
 use super::{Entry, called, calls, rests};
 use crate::back::Spot;
 use crate::ctx::Ctx;
+use crate::event::DebtKind;
 use crate::instance::{ActivityState, Instance, Measure};
 use crate::key::Key;
 
@@ -53,4 +54,22 @@ pub(super) fn in_replaced_flow(ctx: &Ctx<'_>) -> Vec<Entry> {
     };
     let spots = way.into_iter().map(|(branch, index)| Spot { branch, index });
     spots.filter(is_replaced).filter_map(|it| called::kept_there(ctx, it)).collect()
+}
+
+/// True for the debt of such a call if the variables have got the values that it has approved.
+pub(super) fn is_met(ctx: &Ctx<'_>, debt: &Entry) -> bool {
+    let call = ctx.state().account().broken_off(debt.spot.visit(ctx.state()));
+    let Some(call) =
+        call.filter(|_| debt.kind == DebtKind::Value && rests::is_replaced(ctx, debt.element))
+    else {
+        return false;
+    };
+    let approved = called::inside(ctx, call.child, called::changed_under_guard).unwrap_or_default();
+    let is_approved = |name: &String| {
+        let own = ctx.state().variable(Instance::ROOT_BRANCH, name);
+        approved.iter().any(|it| {
+            calls::outer_name(ctx.model, debt.element, &it.0) == Some(name) && own == Some(&it.1)
+        })
+    };
+    !debt.names.is_empty() && debt.names.iter().all(is_approved)
 }

@@ -163,7 +163,41 @@ fn a_flow_that_replaces_a_call_pays_only_what_its_guard_has_approved() {
         family.child(&format!("complete g user=cfo $amount={amount}"));
         family.caller("wait 3600000");
         assert!(family.state().contains(wanted), "{}", family.state());
+        if amount == 5 {
+            family.caller(&format!("resolve #{} $amount=5", family.incident()));
+        }
+        family.caller("complete-job pay");
+        assert_eq!(family.state(), "completed e");
     }
+}
+
+#[test]
+fn calls_that_each_approve_and_pay_do_not_stop_each_other() {
+    let call = |id: &str| {
+        format!(
+            "<callActivity id=\"{id}\" calledElement=\"child\"><extensionElements><camunda:in source=\"{id}\" target=\"amount\"/>\
+            <camunda:out source=\"amount\" target=\"{id}\"/></extensionElements></callActivity>"
+        )
+    };
+    let called = "start s -> x\nxor x -> g [= amount > 50], pay default\nuser g who=cfo +guarded=amount -> pay
+        job pay pays=true -> e\nend e";
+    let calls = format!("{}\n{}\nend e", call("one"), call("two"));
+
+    let mut family =
+        Family::of(&format!("start s -> one\nflow one -> two\nflow two -> e\n{calls}"), called);
+    family.caller("start by=ines $one=70 $two=30");
+    family.child("complete g user=cfo; complete-job pay");
+    family.child("complete-job pay");
+    assert_eq!(family.state(), "completed e");
+
+    let fork = "start s -> f\nand f -> one, two\nflow one -> j\nflow two -> j\nand j -> e";
+    let mut family = Family::of(&format!("{fork}\n{calls}"), called);
+    family.caller("start by=ines $one=100 $two=100");
+    for act in ["complete g user=cfo $amount=80", "complete-job pay"] {
+        family.run(1, act);
+        family.run(2, act);
+    }
+    assert_eq!(family.state(), "completed e");
 }
 
 #[test]

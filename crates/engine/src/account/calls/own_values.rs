@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
-use super::{OF_CALLERS, approved, approved_for_call, approved_in_family};
+use super::{OF_CALLERS, approved, approved_for_call, approved_in_family, leads_to_payment};
 use crate::account::{called, pays, rests};
 use crate::ctx::Ctx;
 use crate::data::node_form;
@@ -61,7 +61,8 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     found.unwrap_or_default()
 }
 
-/// Those of some variables that a caller lacks, because an earlier call has approved another value and kept it.
+/// Those of some variables that a caller lacks, because an earlier call has approved another value and kept it. A call
+/// that has paid, or that got the variable, was about a request of its own.
 fn kept_in_calls(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -72,14 +73,22 @@ fn kept_in_calls(
     let last =
         visits.filter(|it| it.left > 0).filter_map(|it| Some((it.element, *it.called.last()?)));
     let calls = BTreeMap::from_iter(last);
+    let is_entered = |there: &Ctx<'_>, name: &str| {
+        let changed = rests::changed(there.state(), Instance::ROOT_BRANCH, 0, 0);
+        changed.iter().any(|it| *it.name == *name && !it.was_set())
+    };
     let is_kept = |name: &&String| {
         let has_other = |there: &Ctx<'_>| {
             let value = there.state().variable(Instance::ROOT_BRANCH, name);
+            let mut visits = there.state().visits_that_stand().into_iter();
             value.is_some()
+                && is_entered(there, name)
+                && !visits.any(|it| leads_to_payment(there, it.1.element))
                 && value != ctx.state().variable(branch, name)
                 && approved(there, None, false).contains(*name)
         };
-        caller.state().variable(Instance::ROOT_BRANCH, name).is_none()
+        is_entered(ctx, name)
+            && caller.state().variable(Instance::ROOT_BRANCH, name).is_none()
             && calls.values().any(|it| called::inside(caller, *it, has_other) == Some(true))
     };
     names.iter().filter(is_kept).cloned().collect()

@@ -156,8 +156,14 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
             && it.element != node
             && standing.any(|own| own.element == it.element && own.gave < lines.gave)
     };
+    let reads_again = |it: &&Visit| {
+        (lines.gave + 1..passed.gave).contains(&it.gave)
+            && it.decision.is_some()
+            && !ctx.model.readers_at(Point::Out(it.element)).is_empty()
+    };
+    let is_of_next_round = later.iter().any(begins_round) && !later.iter().any(reads_again);
     passed.gave > lines.gave
-        && !(ordinary.contains(&passed.element) && later.iter().any(begins_round))
+        && !(ordinary.contains(&passed.element) && is_of_next_round)
         && appeals.contains(&passed.element)
         && !later.iter().any(has_decided)
         && appeals.is_disjoint(&ahead)
