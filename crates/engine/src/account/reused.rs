@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::{Point, called, calls, choices, rests, still_to_come};
-use crate::back::rules_of;
+use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::instance::{Visit, is_digest};
@@ -38,14 +38,29 @@ pub(crate) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Vari
     let is_reused = |name: &str| {
         let has_written =
             |it: &Visit| it.gave >= since && state.account().was_changed(name, it.gave, it.left);
-        let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
-        visits.any(|it| has_written(it) && is_for_next_stage(ctx, it.element, name))
+        let mut spots = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
+        spots.any(|spot| {
+            let visit = spot.visit(state);
+            has_written(visit)
+                && is_for_next_stage(ctx, visit.element, name)
+                && !is_before_kept(ctx, spot, since)
+        })
     };
     let changed = rests::changed(state, branch, since, 0).into_iter();
     changed
         .filter_map(rests::Changed::into_old)
         .filter(|it| !is_digest(&it.1) && is_reused(&it.0))
         .collect()
+}
+
+/// True for a step that was done again before a fork, if a revision is one of the branches that were kept there. The step
+/// is newer than they are, but no later stage.
+fn is_before_kept(ctx: &Ctx<'_>, step: Spot, revision: u64) -> bool {
+    let (state, done_at) = (ctx.state(), step.visit(ctx.state()).gave);
+    let behind = &state.branch(step.branch).path[step.index + 1..];
+    let inside = state.visits_in(behind.iter().filter_map(|it| it.region).collect());
+    let kept = || inside.iter().map(|it| it.1).filter(|it| it.gave < done_at);
+    kept().any(|it| it.gave <= revision) && kept().any(|it| revision <= it.gave.max(it.left))
 }
 
 /// A variable that chooses something, that a step of a way had set, and that a person before the way has changed since

@@ -450,3 +450,18 @@ fn the_first_value_of_a_source_is_a_change() {
 }
 
 pub(crate) const SUM: &str = "amount + (if fee = null then 0 else fee)";
+
+#[test]
+fn a_branch_that_was_kept_reads_what_the_second_round_has_computed() {
+    let process = format!(
+        "start s -> d\nuser d who.initiator=true -> k\n{}\nand f -> b, x\nuser b who=bob back.outOfParallel=true -> j
+        xor x -> g [= total > 1000], y default\nuser g who=cfo +guarded=amount -> y\nxor y -> j\nand j -> e\nend e",
+        script("k", "total", "amount * 2", "f")
+    );
+    for (amount, wanted) in [(900, "g, j"), (200, "completed e")] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller("complete d user=ines; return b user=bob to=d siblings=keep");
+        family.caller(&format!("complete d user=ines $amount={amount}; complete b user=bob"));
+        assert_eq!(family.state().replace("j, g", "g, j"), wanted);
+    }
+}
