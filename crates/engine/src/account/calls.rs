@@ -37,8 +37,8 @@ pub(super) use names::{outer_name, renamed};
 pub(super) use other_people::have_chosen_people;
 pub(crate) use own_values::{in_caller, inputs, outputs};
 pub(crate) use results::{
-    computes, has_guards, has_guards_below, has_rules, is_any_caller, is_any_from,
-    is_named_by_called, is_named_by_callers, keeps, leads_to_payment, records_work,
+    computes, has_guards, has_guards_below, has_rules, is_any_caller, is_named_by_called,
+    is_named_by_callers, keeps, leads_to_payment, records_work,
 };
 use results::{elements, is_any_reached};
 pub(super) use unasked::is_guarded_by_callers;
@@ -69,7 +69,7 @@ fn is_any_guarded(
     let Some(model) = (!names.is_empty()).then(|| ctx.library.model(called)).flatten() else {
         return false;
     };
-    let names = made_with_calls(ctx, &model, &names, &mut BTreeSet::new());
+    let names: BTreeSet<String> = names.iter().flat_map(|it| model.made_of(it)).collect();
     if names.iter().any(|it| is_read_by_rule(&model, it)) {
         return true;
     }
@@ -93,25 +93,6 @@ fn is_any_guarded(
         }),
         _ => false,
     })
-}
-
-/// Some variables, and all that a process or those that it calls make of them. Each process is read once.
-fn made_with_calls(
-    ctx: &Ctx<'_>,
-    model: &Model,
-    names: &[String],
-    seen: &mut BTreeSet<Arc<str>>,
-) -> BTreeSet<String> {
-    let mut made: BTreeSet<String> = names.iter().flat_map(|it| model.made_of(it)).collect();
-    for call in elements(model).filter(|_| model.has_calls()) {
-        let called = newest_called(ctx, model, call).filter(|it| seen.insert(it.key.clone()));
-        let Some(inner) = called.and_then(|it| ctx.library.model(&it)) else { continue };
-        let given = Vec::from_iter(made.iter().flat_map(|it| handed(model, call, it)));
-        let results = made_with_calls(ctx, &inner, &given, seen);
-        let back = results.iter().filter_map(|it| outer_name(model, call, it));
-        made.extend(back.flat_map(|it| model.made_of(it)));
-    }
-    made
 }
 
 fn is_read_by_rule(model: &Model, name: &str) -> bool {

@@ -29,7 +29,7 @@ use crate::data::{computed, evaluate};
 use crate::element::io_mapping;
 use crate::event::DebtKind;
 use crate::instance::{Instance, Visit};
-use crate::model::{self, Model};
+use crate::model;
 
 /// The first step of each chain that ends in an outdated choice at one of these visits.
 pub(super) fn outdated(ctx: &Ctx<'_>, spots: &[Spot]) -> Vec<Entry> {
@@ -69,14 +69,11 @@ fn followed(ctx: &Ctx<'_>) -> BTreeSet<Arc<str>> {
     found.into_keys().collect()
 }
 
-/// True if a task here or in a called process may guard something that one of them computes.
+/// True if a task here or in a called process may guard something that the process computes.
 fn guards_result(ctx: &Ctx<'_>) -> bool {
-    let computes_guarded = |model: &Model| {
-        let mut results = model.definition().elements.iter().flat_map(model::results);
-        results.any(|it| choices::is_guarded(ctx, it))
-    };
+    let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
     ctx.model.guards_derived()
-        || (ctx.model.has_calls() && calls::is_any_from(ctx, ctx.model, &computes_guarded))
+        || (ctx.model.has_calls() && results.any(|it| choices::is_guarded(ctx, it)))
 }
 
 /// True if a script has overwritten a variable only to go on with a computation, such as `total = total + tax`. That

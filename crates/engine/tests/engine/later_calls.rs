@@ -345,39 +345,3 @@ fn a_later_call_pays_no_other_value_than_an_earlier_one_has_approved_and_kept() 
         assert_eq!(told.contains("offer jobs pay"), is_paid, "{told}");
     }
 }
-
-#[test]
-fn a_total_that_one_call_computes_and_another_guards_follows_its_source() {
-    let call = |id: &str, process: &str, next: &str| {
-        format!(
-            "<callActivity id=\"{id}\"><extensionElements><zeebe:calledElement processId=\"{process}\"/>\
-            </extensionElements></callActivity>\nflow {id} -> {next}"
-        )
-    };
-    let pricing = format!(
-        "start s -> k\n{}\nend e",
-        crate::guarded_results::script("k", "total", "qty * 100", "e")
-    );
-    let (guard, rest) = ("user g who=cfo +guarded=total -> e\nend e", "user b who=bob -> e\nend e");
-    let (prices, asks) = (|next| call("p", "inner", next), call("c", "child", "b"));
-    for (caller, called) in [
-        (
-            format!("start s -> p\n{}\n{asks}\n{rest}", prices("c")),
-            format!("start s -> g\n{guard}"),
-        ),
-        (
-            format!("start s -> c\n{asks}\n{rest}"),
-            format!("start s -> p\n{}\n{guard}", prices("g")),
-        ),
-    ] {
-        for (sent, wanted) in [("$qty=90", "c"), ("$note=1", "completed e")] {
-            let mut family = Family::of(&caller, &called);
-            family.members[0].library.inner = Some(model(&pricing));
-            family.caller("deploy inner=1; start by=ines $qty=1");
-            let asking = family.members.iter().position(|it| it.nodes() == ["g"]).unwrap();
-            family.run(asking, "complete g user=cfo");
-            family.caller(&format!("complete b user=bob {sent}"));
-            assert_eq!(family.state(), wanted, "{caller}");
-        }
-    }
-}

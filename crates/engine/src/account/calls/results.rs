@@ -128,7 +128,7 @@ pub(crate) fn is_any_caller(ctx: &Ctx<'_>, is_it: &dyn Fn(&Ctx<'_>) -> bool) -> 
 }
 
 /// True if something holds for a process or one that it calls.
-pub(crate) fn is_any_from(ctx: &Ctx<'_>, model: &Model, is_it: &dyn Fn(&Model) -> bool) -> bool {
+fn is_any_from(ctx: &Ctx<'_>, model: &Model, is_it: &dyn Fn(&Model) -> bool) -> bool {
     is_any_reached(ctx, model, &(), |model, (), further| {
         let called = elements(model).filter_map(|it| definition_called_at(ctx, model, it));
         further.extend(called.map(|it| (it, ())));
