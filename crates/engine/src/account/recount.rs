@@ -22,7 +22,7 @@ pub(super) use self::first_round::{first_round, is_of_file};
 use self::history::History;
 pub(super) use self::steps::with_addition;
 use super::way::is_over;
-use super::{Entry, Point, called, calls, choices, derived, rests, way};
+use super::{Entry, Point, called, calls, choices, derived, rests, reused, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -349,7 +349,8 @@ impl<'c, 'a> Recount<'c, 'a> {
             known
         } else if is_left_behind(ctx, write, undone) {
             let cause = Cause { undone_at: Some(write.at), is_certain: true, ..Cause::default() };
-            known.or(Some((write.before.clone(), cause)))
+            let for_kept = self.result_for_kept(name).map(|it| (it, cause.clone()));
+            for_kept.or(known).or(Some((write.before.clone(), cause)))
         } else if write.change.is_by_person() && !is_offered(ctx, name) {
             self.overwritten(write, known)
         } else {
@@ -363,6 +364,17 @@ impl<'c, 'a> Recount<'c, 'a> {
         if let Some((value, cause)) = other.filter(|it| it.0 != now && !is_digest(&it.0)) {
             self.count.set(name, value, cause);
         }
+    }
+
+    /// The branches that a return has kept are older than the steps before their fork, but go on with the new results.
+    fn result_for_kept(&self, name: &Arc<str>) -> Option<Value> {
+        let (ctx, state) = (self.ctx, self.ctx.state());
+        let makes = |it: &&Spot| {
+            calls::computes(ctx, ctx.model, it.visit(state).element, name)
+                && !reused::kept_behind(ctx, **it).is_empty()
+        };
+        let step = self.standing.iter().rfind(makes).filter(|_| !ctx.model.builds_on(name))?;
+        Some(self.history.value_at(name, self.end_of(*step)))
     }
 
     /// True for a count of decisions.

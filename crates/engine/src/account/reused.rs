@@ -53,14 +53,19 @@ pub(crate) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Vari
         .collect()
 }
 
-/// True for a step that was done again before a fork, if a revision is one of the branches that were kept there. The step
-/// is newer than they are, but no later stage.
-fn is_before_kept(ctx: &Ctx<'_>, step: Spot, revision: u64) -> bool {
+/// The visits in the branches that a return has kept, if a step before their fork was done again.
+pub(super) fn kept_behind<'c>(ctx: &'c Ctx<'_>, step: Spot) -> Vec<&'c Visit> {
     let (state, done_at) = (ctx.state(), step.visit(ctx.state()).gave);
     let behind = &state.branch(step.branch).path[step.index + 1..];
     let inside = state.visits_in(behind.iter().filter_map(|it| it.region).collect());
-    let kept = || inside.iter().map(|it| it.1).filter(|it| it.gave < done_at);
-    kept().any(|it| it.gave <= revision) && kept().any(|it| revision <= it.gave.max(it.left))
+    inside.into_iter().map(|it| it.1).filter(|it| it.gave < done_at).collect()
+}
+
+/// True if a revision is one of those. The step is newer than they are, but no later stage.
+fn is_before_kept(ctx: &Ctx<'_>, step: Spot, revision: u64) -> bool {
+    let kept = kept_behind(ctx, step);
+    kept.iter().any(|it| it.gave <= revision)
+        && kept.iter().any(|it| revision <= it.gave.max(it.left))
 }
 
 /// A variable that chooses something, that a step of a way had set, and that a person before the way has changed since
