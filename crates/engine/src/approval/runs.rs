@@ -1,5 +1,6 @@
 //! Adds one more run to an open parallel multi-instance activity. This is like a fork that gets
-//! another branch before its join. Like an added approver, it comes again when its activity opens again in the same round.
+//! another branch before its join. Like an added approver, it comes again when its activity opens again in the
+//! same round.
 
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;

@@ -1,6 +1,7 @@
 //! Conditional events. They are checked once nothing moves, if a variable was set in the step or
 //! the event has just begun to wait. Those of a scope are also checked when its last token ends, and
-//! interrupting ones before a payment. An event fires when its condition becomes true, not while it stays true. See also [`super::last_look`].
+//! interrupting ones before a payment. An event fires when its condition becomes true, not while it stays true.
+//! See also [`super::last_look`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! What workers and messages have answered is a result too. Nobody knows what it is made of, so it may be made of anything.
+//! What workers and messages have answered is a result too. Nobody knows what it is made of, so it may be made of
+//! anything.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
