@@ -373,7 +373,11 @@ impl<'c, 'a> Recount<'c, 'a> {
             calls::computes(ctx, ctx.model, it.visit(state).element, name)
                 && !reused::kept_behind(ctx, **it).is_empty()
         };
-        let step = self.standing.iter().rfind(makes).filter(|_| !ctx.model.builds_on(name))?;
+        let step = self
+            .standing
+            .iter()
+            .rfind(makes)
+            .filter(|_| !ctx.model.builds_on(name) && reused::has_one_maker(ctx, name))?;
         Some(self.history.value_at(name, self.end_of(*step)))
     }
 

@@ -465,3 +465,54 @@ fn a_branch_that_was_kept_reads_what_the_second_round_has_computed() {
         assert_eq!(family.state().replace("j, g", "g, j"), wanted);
     }
 }
+
+#[test]
+fn kept_branches_begin_anew_if_they_rest_on_an_old_result() {
+    let boss = script("k", "boss", "if amount = 900 then \"ceo\" else \"mia\"", "f");
+    let sum = format!(
+        "{}\n{}",
+        script("k", "total", "amount * 2", "f"),
+        script("x", "total", "total + 300", "g")
+    );
+    for (steps, who, last) in [(format!("{boss}\nxor x -> g"), "=boss", "ceo"), (sum, "mia", "mia")]
+    {
+        let process = format!(
+            "start s -> d\nuser d who.initiator=true -> k\n{steps}\nand f -> b, x\nuser b who=bob back.outOfParallel=true -> j
+            user g who={who} +guarded=iban -> j\nand j -> e\nend e"
+        );
+        let mut family = Family::start(&process, IDLE);
+        family.caller(
+            "complete d user=ines; complete g user=mia; return b user=bob to=d siblings=keep",
+        );
+        family.caller("complete d user=ines $amount=900; complete b user=bob");
+        assert_eq!(family.state().replace("j, g", "g, j"), "g, j", "{steps}");
+        family.caller(&format!("complete g user={last}"));
+        assert_eq!(family.state(), "completed e");
+    }
+}
+
+#[test]
+fn kept_branches_stay_if_a_new_beginning_would_lose_or_repeat_something() {
+    for (acts, wanted) in [
+        ("complete g user=mia; complete g user=max; complete-job w", "completed e"),
+        ("add g user=mia who=xen at=after; complete g user=mia; complete g user=max", "g"),
+        ("complete g user=mia decision=reject", "g"),
+    ] {
+        let process = format!(
+            "start s -> d\nuser d who.initiator=true -> k\n{}\nand f -> b, x\nuser b who=bob back.outOfParallel=true -> j
+            xor x -> g [= total > 10], w default\nuser g who=mia,max +mode=all +waitAll=true +guarded=iban -> w
+            job w -> j\nand j -> e\nend e",
+            script("k", "total", "amount * 2", "f")
+        );
+        let mut family = Family::start(&process, IDLE);
+        family.caller(&format!("complete d user=ines; {acts}"));
+        let open = |family: &Family| {
+            Vec::from_iter(family.members[0].instance.activities().keys().copied())
+        };
+        family.caller("return b user=bob to=d siblings=keep");
+        let before = open(&family);
+        family.caller("complete d user=ines $amount=900; complete b user=bob");
+        assert!(family.state().contains(wanted), "{acts}: {}", family.state());
+        assert!(open(&family).iter().all(|it| before.contains(it)), "{acts}");
+    }
+}
