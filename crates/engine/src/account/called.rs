@@ -3,7 +3,7 @@
 //! An instance that ends by itself tells its caller. If an event breaks the call off, nobody does, and a
 //! call need not hand its values back. So the caller looks for itself.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::{
@@ -56,12 +56,18 @@ pub(super) fn models(ctx: &Ctx<'_>) -> impl Iterator<Item = (ElementIndex, Arc<M
     calls.filter_map(|call| Some((call, ctx.library.model(&process(ctx, call)?)?)))
 }
 
-/// The instances that an instance waits for.
-fn running(state: &Instance) -> impl Iterator<Item = Key> {
-    state.activities().values().filter_map(|it| match &it.state {
-        ActivityState::Call(call) => call.child,
+/// The instances that an instance waits for, each with its call.
+pub(super) fn running(state: &Instance) -> impl Iterator<Item = (ElementIndex, Key)> {
+    state.activities().having(Measure::Calls).filter_map(|(_, it)| match &it.state {
+        ActivityState::Call(call) => Some((it.element, call.child?)),
         _ => None,
     })
+}
+
+/// The last instance of each call that the flow has left.
+pub(super) fn finished(state: &Instance) -> BTreeMap<ElementIndex, Key> {
+    let visits = state.visits_that_stand().into_iter().filter(|it| it.1.left > 0);
+    visits.filter_map(|(_, it)| Some((it.element, *it.called.last()?))).collect()
 }
 
 /// The instances that the visits which count have called, whether they have ended, were broken off or are running.
@@ -99,7 +105,7 @@ pub(crate) fn has_worked(ctx: &Ctx<'_>, child: Key) -> bool {
         let state = there.state();
         state.has_told_work()
             || state.outcome().is_some()
-            || running(state).any(|it| has_worked(there, it))
+            || running(state).any(|it| has_worked(there, it.1))
     };
     inside(ctx, child, has_worked) == Some(true)
 }
@@ -327,7 +333,7 @@ fn refuses_apart_from(ctx: &Ctx<'_>, is_answered: impl Fn(&EndEvent) -> bool) ->
         || refusals::unsettled(ctx).iter().any(|it| !it.may_be_mended)
         || refused_ends::counting(ctx).any(|it| !is_answered(it))
         || tasks.any(|(id, _)| is_refusal(&approval::lost_refusals::word_of(ctx, *id)))
-        || running(state).any(|it| inside(ctx, it, refuses) == Some(true))
+        || running(state).any(|it| inside(ctx, it.1, refuses) == Some(true))
 }
 
 /// The debt of a call in whose instance, or further down, somebody has refused beside the flow.

@@ -10,7 +10,7 @@ mod withheld;
 mod unasked;
 mod other_people;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
@@ -453,9 +453,7 @@ fn left_empty_in_calls(ctx: &Ctx<'_>) -> Vec<Arc<str>> {
         names.retain(|it| there.state().variable(Instance::ROOT_BRANCH, it).is_none());
         names
     };
-    let visits = ctx.state().visits_that_stand().into_iter().filter(|it| it.1.left > 0);
-    let last = visits.filter_map(|(_, it)| Some((it.element, *it.called.last()?)));
-    let calls = BTreeMap::from_iter(last).into_iter().filter(|it| has_guards_below(ctx, it.0));
+    let calls = called::finished(ctx.state()).into_iter().filter(|it| has_guards_below(ctx, it.0));
     let found = calls.flat_map(|(call, child)| {
         let inner = called::inside(ctx, child, empty).into_iter().flatten();
         inner.filter_map(move |it| outer_name(ctx.model, call, &it).map(Into::into))

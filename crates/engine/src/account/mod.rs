@@ -19,6 +19,7 @@ mod shared_lines;
 pub(crate) mod own_lines;
 pub(crate) mod rests;
 pub(crate) mod reused;
+pub(crate) mod kept_branches;
 pub(crate) mod levels;
 mod times;
 mod unfinished_calls;

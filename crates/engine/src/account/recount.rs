@@ -22,7 +22,7 @@ pub(super) use self::first_round::{first_round, is_of_file};
 use self::history::History;
 pub(super) use self::steps::with_addition;
 use super::way::is_over;
-use super::{Entry, Point, called, calls, choices, derived, rests, reused, way};
+use super::{Entry, Point, called, calls, choices, derived, kept_branches, rests, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -371,13 +371,12 @@ impl<'c, 'a> Recount<'c, 'a> {
         let (ctx, state) = (self.ctx, self.ctx.state());
         let makes = |it: &&Spot| {
             calls::computes(ctx, ctx.model, it.visit(state).element, name)
-                && !reused::kept_behind(ctx, **it).is_empty()
+                && !kept_branches::behind(ctx, **it).is_empty()
         };
-        let step = self
-            .standing
-            .iter()
-            .rfind(makes)
-            .filter(|_| !ctx.model.builds_on(name) && reused::has_one_maker(ctx, name))?;
+        let step =
+            self.standing.iter().rfind(makes).filter(|_| {
+                !ctx.model.builds_on(name) && kept_branches::has_one_maker(ctx, name)
+            })?;
         Some(self.history.value_at(name, self.end_of(*step)))
     }
 

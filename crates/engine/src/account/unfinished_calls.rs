@@ -10,24 +10,15 @@ use super::{Entry, called, calls, rests};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
-use crate::instance::{ActivityState, Instance, Measure};
+use crate::instance::Instance;
 use crate::key::Key;
-
-fn running(ctx: &Ctx<'_>) -> Vec<(ElementIndex, Key)> {
-    let open = ctx.state().activities().having(Measure::Calls);
-    let child = |state: &ActivityState| match state {
-        ActivityState::Call(call) => call.child,
-        _ => None,
-    };
-    open.filter_map(|(_, it)| Some((it.element, child(&it.state)?))).collect()
-}
 
 /// The variables of an instance for which a guard in such a call, however deep, has approved another value.
 pub(super) fn approved_otherwise(ctx: &Ctx<'_>) -> Vec<(Arc<str>, Value)> {
     let visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
     let broken_off =
         visits.filter_map(|it| Some((it.element, ctx.state().account().broken_off(it)?.child)));
-    running(ctx).into_iter().chain(broken_off).flat_map(|it| approved_in(ctx, it)).collect()
+    called::running(ctx.state()).chain(broken_off).flat_map(|it| approved_in(ctx, it)).collect()
 }
 
 /// Those of one call.

@@ -14,7 +14,7 @@ use bpmn::{ElementIndex, FlowIndex};
 use super::reopen_around::{self, Around};
 use super::target::Spot;
 use super::{event_branches, leave, undo};
-use crate::account::{Point, reused, still_to_come};
+use crate::account::{Point, kept_branches, still_to_come};
 use crate::ctx::{Ctx, Move};
 use crate::event::{BranchExcused, BranchSetAside, ForkPassedAgain};
 use crate::flow::{join, merge, reach, region};
@@ -181,7 +181,8 @@ pub(crate) fn pass_again(
     };
     let Some(region) = state.kept().keys().find(waits).copied() else { return false };
     // If the token has forked on the way here, only one of the branches could come back.
-    if state.region(region).parent != Some(branch) || reused::outdates_kept(ctx, branch, region) {
+    if state.region(region).parent != Some(branch) || kept_branches::begin_anew(ctx, branch, region)
+    {
         give_up(ctx, region);
         return false;
     }

@@ -1,7 +1,7 @@
 //! A called instance can have another value than its caller has approved without any change: a calculated field,
 //! a default, an input mapping or a first write has given it one under the same name.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
@@ -38,11 +38,11 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
             names.extend(changed.filter(|it| !it.was_set()).map(|it| it.name.to_string()));
         }
         names.retain(differs);
-        let is_paid = at.is_some_and(|it| pays(ctx.element(it)));
-        let kept = if is_paid { kept_in_calls(ctx, branch, caller, &names) } else { Vec::new() };
         if names.is_empty() {
             return Vec::new();
         }
+        let is_paid = at.is_some_and(|it| pays(ctx.element(it)));
+        let kept = if is_paid { kept_in_calls(ctx, branch, caller, &names) } else { Vec::new() };
         let (there, here) =
             (approved_for_call(caller, call, false), approved(ctx, Some(branch), false));
         let later = rests::changed(caller.state(), call.branch, call.revision, 0);
@@ -69,10 +69,7 @@ fn kept_in_calls(
     caller: &Ctx<'_>,
     names: &BTreeSet<String>,
 ) -> Vec<String> {
-    let visits = caller.state().visits_that_stand().into_iter().map(|it| it.1);
-    let last =
-        visits.filter(|it| it.left > 0).filter_map(|it| Some((it.element, *it.called.last()?)));
-    let calls = BTreeMap::from_iter(last);
+    let calls = called::finished(caller.state());
     let is_entered = |there: &Ctx<'_>, name: &str| {
         let changed = rests::changed(there.state(), Instance::ROOT_BRANCH, 0, 0);
         changed.iter().any(|it| *it.name == *name && !it.was_set())
