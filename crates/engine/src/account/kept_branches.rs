@@ -1,10 +1,16 @@
 //! The branches that a return has kept are older than the steps that are done again before their fork.
 
-use bpmn::{ElementIndex, ElementKind};
+use std::sync::Arc;
 
-use super::{Point, calls, can_reach, choices, has_effect, rests};
+use bpmn::{ElementIndex, ElementKind};
+use expr::Value;
+
+use super::{Entry, Point, calls, can_reach, choices, has_effect, rests, way};
 use crate::back::Spot;
+use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::computed;
+use crate::event::{Automatic, DebtKind};
 use crate::instance::Visit;
 use crate::key::LocalId;
 use crate::model;
@@ -77,4 +83,62 @@ pub(crate) fn begin_anew(ctx: &Ctx<'_>, branch: LocalId, region: LocalId) -> boo
         && !kept.iter().any(|it| adds_twice(it.1))
         && !ahead().into_iter().any(|it| loses_something(it.element()))
         && kept.iter().any(|it| is_outdated(it.1))
+}
+
+/// The visits of kept branches that would get other people or results from what was computed before their fork since.
+/// The last check finds those that have not begun anew.
+pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
+    let state = ctx.state();
+    if state.account().cut_at() == 0 || !calls::has_guards(ctx) {
+        return Vec::new();
+    }
+    let debt = |spot: Spot| {
+        let (visit, names) = (spot.visit(state), Vec::from_iter(missed_at(ctx, spot)?));
+        let reason = format!(
+            "a return has kept {}, which still rests on the old {}",
+            ctx.element(visit.element).id,
+            names.join(", ")
+        );
+        let names = names.iter().map(ToString::to_string).collect();
+        let entry = Entry::new(DebtKind::Value, state, spot, visit.gave);
+        Some(Entry { names, reason: Some(reason), ..entry })
+    };
+    way::current(ctx.model.definition(), state, to).into_iter().filter_map(debt).collect()
+}
+
+/// The new results that a visit has missed, if they make a difference to it.
+fn missed_at(ctx: &Ctx<'_>, spot: Spot) -> Option<Vec<Arc<str>>> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let (node, account) = (visit.element, state.account());
+    let is_task = matches!(ctx.element(node).kind, ElementKind::UserTask(_));
+    let began = account.opening(node).filter(|_| is_task).map_or(visit.gave, |it| it.chosen_at);
+    let since = began.max(account.waived_at(DebtKind::Value, visit.gave).unwrap_or(0));
+    let before = state.branches_around(spot.branch).flat_map(|it| {
+        let region = state.branch(it).region;
+        let path = state.region(region).parent.map(|parent| &state.branch(parent).path);
+        path.map_or(&[][..], |it| &it[..state.passed_before(region)])
+    });
+    let newer = Vec::from_iter(before.filter(|it| it.gave > since));
+    let is_new = |it: &rests::Changed| {
+        newer.iter().any(|step| {
+            calls::computes(ctx, ctx.model, step.element, &it.name)
+                && account.was_changed(&it.name, step.gave.saturating_sub(1), step.left)
+        })
+    };
+    newer.first()?;
+    let names = if is_task {
+        let done = visit.done.as_deref();
+        let was_skipped = done.is_some_and(|it| it.automatic == Some(Automatic::Skipped));
+        rests::of_choice_among(ctx, spot.branch, node, since, was_skipped, &is_new)
+    } else {
+        let changed = rests::changed(state, spot.branch, since, 0).into_iter().filter(is_new);
+        let old = changed.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null)));
+        let old = Variables::from_iter(old);
+        let [then, now] =
+            [&old, &Variables::new()].map(|it| computed::anew(ctx, spot.branch, node, it));
+        let (then, now) = (then?, now?);
+        let differs = then.gives != now.gives;
+        old.into_keys().filter(|it| differs && now.read.contains(it)).collect()
+    };
+    Some(names).filter(|it| !it.is_empty())
 }

@@ -11,7 +11,7 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex};
 use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
-    elsewhere, handed_in, interrupted, locals, lost_events, open_work, pays, recount, refusals,
+    elsewhere, handed_in, interrupted, kept_branches, locals, lost_events, open_work, pays, recount, refusals,
     rests, tokens, unfinished_calls, waivers, way,
 };
 use crate::back::{self, Spot};
@@ -28,6 +28,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     found.extend(dropped::owed(ctx));
     found.extend(lost_events::owed(ctx, to));
     found.extend(earlier_rounds::lost_guards(ctx));
+    found.extend(kept_branches::owed(ctx, to));
     if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
         found.extend(combined::owed_without_decisions(ctx, to));
         return found;

@@ -516,3 +516,33 @@ fn kept_branches_stay_if_a_new_beginning_would_lose_or_repeat_something() {
         assert!(open(&family).iter().all(|it| before.contains(it)), "{acts}");
     }
 }
+
+#[test]
+fn kept_branches_that_cannot_begin_anew_stop_the_payment_for_an_old_result() {
+    let boss = script("k", "boss", "if amount = 900 then \"ceo\" else \"mia\"", "f");
+    let total =
+        [script("k", "total", "amount * 2", "f"), script("x", "gross", "total + 1", "w")].join("\n");
+    for (steps, who, amount, anew) in [
+        (format!("{boss}\nxor x -> w"), "=boss", 900, Some("ceo")),
+        (format!("{boss}\nxor x -> w"), "=boss", 200, None),
+        (total.clone(), "mia", 900, Some("mia")),
+        (total, "mia", 100, None),
+    ] {
+        let process = format!(
+            "start s -> d\nuser d who.initiator=true -> k\n{steps}\nand f -> b, x\njob w -> g
+            user b who=bob back.outOfParallel=true -> j\nuser g who={who} +guarded=iban -> j
+            and j -> pay\njob pay pays=true -> e\nend e"
+        );
+        let mut family = Family::start(&process, IDLE);
+        family.members[0].may_stop = true;
+        family.caller("complete d user=ines; complete-job w; complete g user=mia");
+        family.caller("return b user=bob to=d siblings=keep");
+        family.caller(&format!("complete d user=ines $amount={amount}; complete b user=bob"));
+        if let Some(approver) = anew {
+            family.caller(&format!("resolve #{}; complete-job w", family.incident()));
+            family.caller(&format!("complete g user={approver}; complete b user=bob"));
+        }
+        assert_eq!(family.state(), "pay", "{steps}");
+        assert!(family.members[0].instance.incidents().is_empty());
+    }
+}
