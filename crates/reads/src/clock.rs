@@ -8,6 +8,8 @@
 //! 2. Nodes tell each other this time once a second. The time in the middle counts if a majority is
 //!    close to it. Otherwise the time so far goes on.
 //!
+//! So a real correction takes effect late. To bar a node with a wrong clock from leading would not help a single node.
+//!
 //! Only on a development node may a test move this time forward.
 
 use std::sync::{Mutex, MutexGuard};

@@ -2,7 +2,8 @@
 //!
 //! So nodes of two releases understand each other. A missing field gets its default, and an unknown
 //! field of an answer is ignored. An unknown field of a request is refused if it says anything, because
-//! a filter or a condition that is ignored would give a wrong result.
+//! a filter or a condition that is ignored would give a wrong result. No copies of old types are needed, but the names
+//! are part of the protocol.
 
 use actors::request::Failure;
 use raft_store::VALUE_BYTES_MAX;

@@ -4,6 +4,9 @@
 //! A node opens one stream to each peer and sends its calls on it. Answers come back on the same
 //! stream. Waiting frames are sent together, so a busy stream needs few wake-ups per frame. Nothing
 //! here knows what a call means: `kind` and payload go to a [`Serve`] and back.
+//!
+//! A gRPC call per message would spend more on headers than on content. Partitions can delay each other on a
+//! stream, so snapshots go in chunks.
 
 mod connect;
 mod frame;

@@ -4,7 +4,8 @@
 //! than the frozen rows have, they are the committed state of the whole cluster at that moment. Nothing
 //! leaves a partition before it is committed there, so no receiver has anything that its sender lacks.
 //! Under load the answer would always be "more", so the leaders pause meanwhile. A leader that dies or
-//! does not pause only costs another attempt.
+//! does not pause only costs another attempt. Markers in every log would avoid the pause, but every path between
+//! partitions would have to carry them.
 //!
 //! A cut of the logs needs no rows. If all leaders name the same indexes twice, these were the committed
 //! state at any moment between the two rounds.

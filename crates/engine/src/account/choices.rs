@@ -355,7 +355,10 @@ impl LeftOut {
             near.extend(left_behind::around(ctx, visit));
         }
         let mut far = BTreeSet::new();
-        if own.difference(&other).chain(&near).any(|it| has_results(ctx, *it)) {
+        let is_by_hand = others.contains(&Point::Out(visit.element))
+            && computed::has_worker(ctx.element(visit.element))
+            && later.iter().any(|it| !other.contains(&it.element) && has_set_chooser(ctx, it));
+        if is_by_hand || own.difference(&other).chain(&near).any(|it| has_results(ctx, *it)) {
             far = ahead(others, None);
             far.extend(all(ctx).filter(|it| ctx.element(*it).is_event_sub_process()));
             let is_chosen = |it: ElementIndex| {
@@ -497,6 +500,15 @@ fn is_chosen_by_result(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
         .filter(|it| it.condition.as_ref().is_some_and(|it| reads_result(ctx, it)));
     let from = lines.map(|it| Point::Out(it.source));
     can_reach(definition, from, None).contains(&Point::In(element))
+}
+
+/// True if a person has set a variable at a visit that chooses lines or people.
+fn has_set_chooser(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let is_own = |vote: u64| visit.decided.iter().any(|it| it.revision == vote);
+    let changes = ctx.state().account().changes_since(0);
+    let own = changes.filter(|it| it.writer.as_ref().is_some_and(|it| is_own(it.vote)));
+    own.flat_map(|it| &it.before)
+        .any(|it| &*it.0 != DECISION && !ctx.model.choosing_by(&it.0).is_empty())
 }
 
 /// True for an element that sets variables or throws something, or whose decision is read by its name.

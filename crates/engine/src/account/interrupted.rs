@@ -3,6 +3,7 @@
 //! That silence is for the values at the time of the event. And it is no answer of somebody who has had a say, and
 //! is to be asked again: the event did not wait for them anew.
 
+pub(super) mod cut_appeals;
 pub(crate) mod left_behind;
 mod open_votes;
 mod other_way;
@@ -16,8 +17,8 @@ use super::way::is_decision;
 use super::weight::{self, Weight};
 use super::words::{is_approval, is_yes};
 use super::{
-    Entry, Point, called, calls, choices, derived, has_effect, objections, pays, refusals, waivers,
-    way,
+    Entry, Point, called, calls, choices, derived, has_effect, objections, pays, refusals, rests,
+    waivers, way,
 };
 use crate::REJECT;
 use crate::approval::lost_refusals::objectors_at;
@@ -218,6 +219,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     let still_counts = |node: &ElementIndex| !is_overruled(ctx, it, *node);
     let mut ahead = ahead(ctx, it);
     ahead.extend(it.element.filter(|node| is_owed_in_call(ctx, it, *node, is_paid)));
+    ahead.extend(cut_appeals::of(ctx, it).iter().map(|it| it.visit(state).element));
     ahead.into_iter().filter(decides).filter(is_owed).filter(still_counts).collect()
 }
 
@@ -396,6 +398,17 @@ fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex, is_against_refusa
         && without_events(ctx, [from]).contains(&Point::In(task))
 }
 
+/// True if a node guards a value that has changed, and nobody who has approved at these visits does.
+fn misses_change(ctx: &Ctx<'_>, node: ElementIndex, since: &[&Visit]) -> bool {
+    let approvers = Vec::from_iter(since.iter().filter(|it| has_approved(ctx, it)));
+    let said = ctx.state().decisions().iter().rfind(|it| it.element == node).map(|it| it.revision);
+    let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, said.unwrap_or(0), 0);
+    changed.iter().filter(|it| said.is_some() || it.was_set()).any(|it| {
+        let guards = |at| choices::concerns(ctx, at, &it.name, false);
+        guards(node) && !approvers.iter().any(|it| guards(it.element))
+    })
+}
+
 /// True for a task whose file says nothing about approving. Field rights, deadlines, copies and returns do not.
 fn is_clerks(ctx: &Ctx<'_>, task: ElementIndex) -> bool {
     let (rules, plain) = (rules_of(ctx, task), Approval::PLAIN);
@@ -444,7 +457,8 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let Some(found) = found else { return Vec::new() };
     let unapproved =
         |is_against_refusal| unapproved_since(ctx, (spot, found.at), way, is_against_refusal);
-    let refused = || unapproved(true).filter(|_| ctx.state().account().has_refusal());
+    let may_be_owed = state.account().has_refusal() || state.account().has_changes();
+    let refused = || unapproved(true).filter(|_| may_be_owed);
     let Some((since, is_approved)) =
         unapproved(false).map(|it| (it, false)).or_else(|| Some((refused()?, true)))
     else {
@@ -459,12 +473,15 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     // A reject in an unfinished vote was not final, so any approver may decide instead.
     let has_approver =
         || since.iter().any(|it| has_approved(ctx, it) && !is_clerks(ctx, it.element));
+    let is_appealed =
+        |node| cut_appeals::of(ctx, &found).iter().any(|it| it.visit(state).element == node);
     let is_refused = |node| {
         has_lost_final_refusal(ctx, node)
+            || is_appealed(node)
             || (open_votes::has_reject(ctx, node, found.at) && !has_approver())
     };
     nodes.retain(|node| {
-        (!is_approved || (is_paid && is_refused(*node)))
+        (!is_approved || (is_paid && is_refused(*node)) || misses_change(ctx, *node, &since))
             && stands_for(ctx, *node, elements())
             && (is_paid || !is_thrown(ctx, &found) || may_be_paid(ctx, &found, *node, &since))
     });
@@ -473,6 +490,8 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
             let id = &ctx.element(element).id;
             format!("{id} lacks the approval, because an event has ended a vote that has a reject")
         });
+        let reason =
+            reason.or_else(|| is_appealed(element).then(|| cut_appeals::told(ctx, element)));
         Entry { element, reason, ..Entry::new(DebtKind::Decision, state, spot, found.at) }
     };
     nodes.into_iter().map(entry).collect()

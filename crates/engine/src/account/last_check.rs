@@ -11,13 +11,14 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex};
 use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
-    elsewhere, handed_in, interrupted, kept_branches, locals, lost_events, open_work, pays, recount, refusals,
-    rests, tokens, unfinished_calls, waivers, way,
+    elsewhere, handed_in, interrupted, kept_branches, locals, lost_events, open_work, pays,
+    recount, refusals, rests, tokens, unfinished_calls, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::data::fields::put_off::failed_put_off;
 use crate::event::{DebtKind, IncidentCode};
+use crate::flow::region;
 use crate::instance::{Instance, Measure};
 use crate::key::LocalId;
 
@@ -81,6 +82,9 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
     found.extend(others);
     let mut names = calls::changed_against_callers(ctx, branch);
     names.extend(calls::left_behind_by_callers(ctx, branch));
+    if is_payment {
+        names.extend(unfinished_calls::approved_beside(ctx, branch));
+    }
     if let Some(index) =
         ctx.state().branch(branch).path.len().checked_sub(1).filter(|_| !names.is_empty())
     {
@@ -132,7 +136,9 @@ pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
         return;
     }
     let mut work = BTreeSet::from_iter(with_other_values(ctx, before));
-    if !refusals::standing(ctx, None).is_empty() || !refusals::of_side_branches(ctx).is_empty() {
+    let is_refused =
+        !refusals::standing(ctx, None).is_empty() || !refusals::of_side_branches(ctx).is_empty();
+    if is_refused {
         work.extend(
             open_work::untouched(ctx, before).into_iter().filter(|it| pays(ctx.element(it.2))),
         );
@@ -141,6 +147,11 @@ pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
         if let Some(message) = message(ctx, &missing_at(ctx, branch, element)) {
             open_work::cancel(ctx, id, branch);
             ctx.park(branch, element, IncidentCode::NotEarned, message);
+        }
+    }
+    for work in open_work::tried_payments(ctx).into_iter().filter(|_| is_refused) {
+        if !missing_at(ctx, work.1, work.2).is_empty() {
+            open_work::stop_attempts(ctx, work);
         }
     }
 }
@@ -165,9 +176,9 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
     jobs.map(|(id, it)| (*id, it.branch, it.element)).chain(open_work::cashiers(ctx)).collect()
 }
 
-/// Keeps an instance without tokens from ending as approved at an element. True if it did.
-pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex, outcome: &str) -> bool {
-    let mut found = missing(ctx, None);
+/// What keeps an instance without tokens from ending as approved at an element.
+pub(crate) fn missing_at_end(ctx: &Ctx<'_>, element: ElementIndex) -> Vec<Entry> {
+    let (mut found, outcome) = (missing(ctx, None), &region::outcome(ctx, element).code);
     let mut others = rests::outdated_in_replaced_flow(ctx);
     others.extend(unfinished_calls::in_replaced_flow(ctx));
     others.extend(copies::left_inside(ctx, None, element));
@@ -175,7 +186,13 @@ pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex, outcome: &str)
         interrupted::means_approval(ctx, it.element, outcome) && !unfinished_calls::is_met(ctx, it)
     });
     found.extend(others);
-    let Some(message) = message(ctx, &found) else { return false };
+    found.extend(interrupted::cut_appeals::before_end(ctx, element, outcome));
+    found
+}
+
+/// Raises the incident for that. True if it did.
+pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex) -> bool {
+    let Some(message) = message(ctx, &missing_at_end(ctx, element)) else { return false };
     ctx.raise(None, Instance::ROOT_BRANCH, element, IncidentCode::NotEarned, message);
     true
 }

@@ -69,6 +69,8 @@ struct Cause {
     yields_to_answer: bool,
     /// True if it is made of an undone answer of a worker or a message.
     is_of_answer: bool,
+    /// True if it is made of a result that a person has overwritten, although the file has all its forms.
+    is_locked: bool,
 }
 
 impl Cause {
@@ -76,6 +78,7 @@ impl Cause {
         self.undone_at = self.undone_at.into_iter().chain(other.undone_at).min();
         self.is_certain |= other.is_certain;
         self.is_of_answer |= other.is_of_answer;
+        self.is_locked |= other.is_locked;
         self.sources.extend(other.sources.iter().cloned());
         self.changed.extend(other.changed.iter().cloned());
         self.through.extend(other.through.iter().cloned());
@@ -426,7 +429,8 @@ impl<'c, 'a> Recount<'c, 'a> {
         let (before, cause) = known.unwrap_or_else(|| (write.before.clone(), Cause::default()));
         // Any other result may be a proposal that people are meant to replace.
         let is_certain = self.is_count(write.name);
-        Some((again.unwrap_or(before), Cause { sources, is_certain, ..cause }))
+        let is_locked = answers::has_all_forms(self.ctx);
+        Some((again.unwrap_or(before), Cause { sources, is_certain, is_locked, ..cause }))
     }
 
     /// The variables that have changed since a revision.

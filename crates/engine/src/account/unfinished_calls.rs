@@ -10,8 +10,8 @@ use super::{Entry, called, calls, rests};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
-use crate::instance::Instance;
-use crate::key::Key;
+use crate::instance::{ActivityState, Instance, Measure};
+use crate::key::{Key, LocalId};
 
 /// The variables of an instance for which a guard in such a call, however deep, has approved another value.
 pub(super) fn approved_otherwise(ctx: &Ctx<'_>) -> Vec<(Arc<str>, Value)> {
@@ -33,6 +33,31 @@ pub(super) fn approved_in(
         (*own != value).then(|| (name.into(), value))
     });
     outer.collect()
+}
+
+/// The variables of a called instance for which a guard in a call beside it has approved another value.
+pub(super) fn approved_beside(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
+    let state = ctx.state();
+    let is_waived = state.account().waived_at(DebtKind::Value, calls::OF_CALLERS).is_some();
+    let found = calls::in_caller(ctx, |caller, own| {
+        let there = caller.state();
+        let others = there.activities().having(Measure::Calls).filter_map(|(_, it)| {
+            let ActivityState::Call(call) = &it.state else { return None };
+            let is_beside =
+                it.element != own.element && !there.is_of_another_run(it.branch, own.branch);
+            Some((it.element, call.child.filter(|_| is_beside)?))
+        });
+        let approved = others.flat_map(|it| approved_in(caller, it));
+        let differing = approved.flat_map(|(name, value)| {
+            let old = there.variable(own.branch, &name);
+            let names = calls::handed(caller.model, own.element, &name).into_iter();
+            names.filter(move |it| {
+                state.variable(branch, it).is_some_and(|it| Some(it) == old && *it != value)
+            })
+        });
+        differing.collect()
+    });
+    found.filter(|_| !is_waived).unwrap_or_default()
 }
 
 /// The debts of the calls in a flow that an event sub-process has replaced.

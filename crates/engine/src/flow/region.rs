@@ -110,7 +110,7 @@ fn may_finish(ctx: &mut Ctx<'_>, element: ElementIndex) -> bool {
         && (refusals::end_if_one_stands(ctx)
             || refused_ends::end_if_one_stands(ctx)
             || back::is_asked_again(ctx)
-            || last_check::stops_end(ctx, element, &outcome.code)
+            || last_check::stops_end(ctx, element)
             || crate::account::rules::stops_end(ctx, element)))
 }
 
@@ -144,7 +144,7 @@ fn finish(ctx: &mut Ctx<'_>, element: ElementIndex) {
 }
 
 /// The outcome of a process that ended at an element.
-fn outcome(ctx: &Ctx<'_>, element: ElementIndex) -> Outcome {
+pub(crate) fn outcome(ctx: &Ctx<'_>, element: ElementIndex) -> Outcome {
     let element = ending::of_process(ctx, element);
     let last = ctx.element(element);
     let (class, code, end_node) = match &last.kind {

@@ -111,7 +111,7 @@ pub(crate) fn mend(
 fn missing(ctx: &Ctx<'_>, incident: &Incident) -> Vec<Entry> {
     match incident.activity {
         Some(_) => last_check::missing_at(ctx, incident.branch, incident.element),
-        None => last_check::missing(ctx, None),
+        None => last_check::missing_at_end(ctx, incident.element),
     }
 }
 

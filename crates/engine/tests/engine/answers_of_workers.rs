@@ -270,3 +270,38 @@ fn a_message_beside_an_undone_task_spares_no_guard() {
     family.caller("complete s user=ines $amount=9000; complete b user=bob");
     says(&family.state(), STOPS);
 }
+
+#[test]
+fn nobody_writes_over_an_answer_that_refuses_the_request() {
+    let form = "<extensionElements><form:fields xmlns:form=\"https://quorate.dev/form\">\
+        <form:field name=\"amount\" type=\"number\"/></form:fields></extensionElements>";
+    for step in ["job k -> b".to_owned(), script("k", "blocked", "amount = 100", "b")] {
+        let text = format!(
+            "{form}\nstart s -> k\n{step}\nuser b who=bob -> x\nxor x -> no [= blocked], pay default
+            end no outcome=no rejected\njob pay pays=true -> e\nend e outcome=e"
+        );
+        let mut family = Family::start(&text, IDLE);
+        family.members[0].may_stop = true;
+        if family.state() == "k" {
+            family.caller("complete-job k $blocked=true");
+        }
+        family.caller("complete b user=bob $blocked=false");
+        says(&family.state(), STOPS);
+        family.caller(&format!("resolve #{}", family.incident()));
+        assert_eq!(family.state(), "rejected no");
+    }
+}
+
+#[test]
+fn what_a_clerk_enters_for_a_failed_worker_is_for_the_values_of_that_time() {
+    let text = format!(
+        "start s -> k\njob k -> x\nboundary t on=k error=DOWN -> m\nuser m who=clerk -> x
+        xor x -> g [= eur > 1000], b default\nuser b who=bob -> pay\n{REST}"
+    );
+    for (sent, wanted) in [("$amount=9000", "k"), ("$note=1", "pay")] {
+        let mut family = Family::start(&text, IDLE);
+        family.caller("error k code=DOWN; complete m user=clerk $eur=90");
+        family.caller(&format!("complete b user=bob {sent}"));
+        assert_eq!(family.state(), wanted);
+    }
+}

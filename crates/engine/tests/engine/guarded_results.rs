@@ -520,8 +520,8 @@ fn kept_branches_stay_if_a_new_beginning_would_lose_or_repeat_something() {
 #[test]
 fn kept_branches_that_cannot_begin_anew_stop_the_payment_for_an_old_result() {
     let boss = script("k", "boss", "if amount = 900 then \"ceo\" else \"mia\"", "f");
-    let total =
-        [script("k", "total", "amount * 2", "f"), script("x", "gross", "total + 1", "w")].join("\n");
+    let total = [script("k", "total", "amount * 2", "f"), script("x", "gross", "total + 1", "w")]
+        .join("\n");
     for (steps, who, amount, anew) in [
         (format!("{boss}\nxor x -> w"), "=boss", 900, Some("ceo")),
         (format!("{boss}\nxor x -> w"), "=boss", 200, None),

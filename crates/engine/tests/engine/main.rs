@@ -30,6 +30,7 @@ mod lost_refusals;
 mod words_of_files;
 mod answers_of_workers;
 mod skipped_rounds;
+mod cut_appeals;
 mod derived_values;
 mod unknown_values;
 mod other_choosers;

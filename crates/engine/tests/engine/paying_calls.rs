@@ -219,3 +219,22 @@ fn a_value_that_was_approved_two_calls_down_outlasts_a_timer() {
         assert!(family.state().contains(wanted), "{}", family.state());
     }
 }
+
+#[test]
+fn a_call_pays_no_value_that_a_guard_in_a_call_beside_it_has_replaced() {
+    let process = "start s -> f\nand f -> c, d\nCALL\nflow c -> j\nflow d -> j\nand j -> e\nend e
+        <callActivity id=\"d\"><extensionElements><zeebe:calledElement processId=\"inner\"/></extensionElements></callActivity>"
+        .replace("CALL", "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\"/></extensionElements></callActivity>");
+    for amount in [100, 80] {
+        let mut family = Family::of(&process, GUARD_THEN_KIM);
+        let inner = model("start s -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e");
+        family.members[0].may_stop = true;
+        family.members[0].library.inner = Some(inner);
+        family.caller("deploy inner=1; start by=ines $amount=100");
+        family.run(1, &format!("complete g user=cfo $amount={amount}"));
+        assert_eq!(pays(&family.child("complete b user=bob")), amount == 100);
+        if let Some(id) = family.members[2].instance.incidents().keys().next().copied() {
+            assert!(pays(&family.child(&format!("resolve #{id} $amount=80"))));
+        }
+    }
+}

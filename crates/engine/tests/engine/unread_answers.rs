@@ -206,7 +206,9 @@ fn a_routine_task_does_not_stand_in_for_a_guard_that_an_early_end_cuts_off() {
     for (post, wanted) in [
         ("assignee=dan", "g lacks the approval"),
         ("assignee=dan deadline=P1D/remind field=amount:read", "g lacks the approval"),
-        ("who=dan", "pay"),
+        ("who=dan", "g lacks the approval"),
+        ("who=dan +guarded=iban", "g lacks the approval"),
+        ("who=dan +guarded=amount", "pay"),
     ] {
         let process = format!(
             "start s -> p\nsub p -> post {{\nstart ps -> f\nand f -> g, side

@@ -26,8 +26,9 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let has_word =
         || state.decisions().iter().any(|it| !it.decision.as_deref().is_none_or(words::is_yes));
+    let is_silent = is_passed_by_deadline(ctx, visit);
     if !(state.account().has_refusal() || ctx.model.has_calls() || has_word())
-        || !is_passed(ctx, visit)
+        || !(is_silent || is_passed(ctx, visit))
     {
         return None;
     }
@@ -35,14 +36,16 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let mut earlier = spots_before(ctx, spot).into_iter().filter(|it| current.contains(it));
     let (refused, what) = earlier.find_map(|it| {
         let refusal = refusals::lines_that_read(ctx, it).map(|lines| (lines, "refusal"));
-        let (lines, what) =
-            refusal.or_else(|| Some((lines_that_escalate(ctx, it, visit)?, "word")))?;
+        let word = || Some((lines_that_escalate(ctx, it, visit).filter(|_| !is_silent)?, "word"));
+        let (lines, what) = refusal.or_else(word)?;
         is_unheard(ctx, it, lines, visit).then_some((it, what))
     })?;
     let [refused, node] = [refused.visit(state), visit].map(|it| &ctx.element(it.element).id);
-    let told = format!("the {what} at {refused} has led to {node}, and nobody was asked there");
+    let how = if is_silent { "has decided" } else { "was asked" };
+    let told = format!("the {what} at {refused} has led to {node}, and nobody {how} there");
     // `autoSkip` leaves out no task that the flow has gone back to.
-    let asks_then = visit.done.iter().any(|it| it.automatic == Some(Automatic::Skipped))
+    let asks_then = (is_silent
+        || visit.done.iter().any(|it| it.automatic == Some(Automatic::Skipped)))
         && back::way_back_to(state, spot) == Some(spot);
     unread(ctx, spot, Vec::new(), told, (!asks_then).then_some(Retry::Impossible))
 }
@@ -93,6 +96,13 @@ fn is_passed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
         && (matches!(said::by_task(ctx, visit), None | Some(Said::Skipped)) || has_no_run())
 }
 
+/// True for a task that a deadline has approved, and no person.
+fn is_passed_by_deadline(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    visit.done.iter().any(|it| it.automatic == Some(Automatic::Deadline))
+        && visit.decided.is_empty()
+        && ctx.state().decision_at(visit).is_none_or(words::is_yes)
+}
+
 /// True for a task that the file does not mark as one at which people approve.
 fn is_plain(element: &Element) -> bool {
     way::is_plain_task(element) && verdict::name(element).is_none()
@@ -127,6 +137,7 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
         let has_word = it.decided.iter().any(|it| it.decision.is_some());
         appeals.contains(&it.element)
             && !is_passed(ctx, it)
+            && !is_passed_by_deadline(ctx, it)
             && !people::is_submission(ctx, it.element)
             && (it.gave > passed.gave || has_word || !is_plain(ctx.element(it.element)))
     };

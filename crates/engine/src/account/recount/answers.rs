@@ -85,16 +85,17 @@ fn waits_for_answer(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     )
 }
 
-/// True if the file has all its forms, and they leave a variable to the workers.
-pub(super) fn is_only_for_workers(ctx: &Ctx<'_>, name: &str) -> bool {
+/// True if the file says all that people may enter.
+pub(super) fn has_all_forms(ctx: &Ctx<'_>) -> bool {
     let is_elsewhere =
         |it: &bpmn::Element| matches!(&it.kind, ElementKind::UserTask(it) if it.form_key.is_some());
+    has_own_form(ctx.model) && !ctx.model.definition().elements.iter().any(is_elsewhere)
+}
+
+/// True if the file has all its forms, and they leave a variable to the workers.
+pub(super) fn is_only_for_workers(ctx: &Ctx<'_>, name: &str) -> bool {
     let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
-    has_own_form(ctx.model)
-        && !ctx.model.definition().elements.iter().any(is_elsewhere)
-        && !is_offered(ctx, name)
-        && results.all(|it| it != name)
-        && name != DECISION
+    has_all_forms(ctx) && !is_offered(ctx, name) && results.all(|it| it != name) && name != DECISION
 }
 
 impl<'c> Recount<'c, '_> {

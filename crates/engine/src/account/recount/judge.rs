@@ -261,10 +261,16 @@ impl Recount<'_, '_> {
     /// an undone answer speaks for a missing one.
     fn would_refuse(&self, visit: &Visit, other: &[Point], cause: &Cause) -> bool {
         let (ctx, state, definition) = (self.ctx, self.ctx.state(), self.ctx.model.definition());
-        if !cause.is_certain || waivers::covers(ctx, DebtKind::Value, visit.gave) {
+        if waivers::covers(ctx, DebtKind::Value, visit.gave) {
             return false;
         }
         let refuses = |wall| other.iter().all(|it| !can_approve(definition, *it, wall));
+        if cause.is_locked && refuses(None) {
+            return true;
+        }
+        if !cause.is_certain {
+            return false;
+        }
         if refuses(None) {
             let is_counted = || cause.through.iter().any(|it| ctx.model.builds_on(it));
             let may_matter =

@@ -1,0 +1,94 @@
+//! Lines may lead a refusal to further people, or back to its node. If an event or a terminate end cuts that way off,
+//! nobody has answered the refusal.
+
+use bpmn::{ElementIndex, ElementKind, Throw};
+
+use super::{Interrupted, WHOLE, has_approved, is_event, is_overruled, means_approval, throws_of};
+use crate::account::{Entry, Point, refusals, waivers, way};
+use crate::approval::verdict;
+use crate::back::Spot;
+use crate::ctx::Ctx;
+use crate::event::DebtKind;
+use crate::instance::Visit;
+use crate::people;
+
+/// The refusals in an interrupted flow that were on their way to somebody, without whom they lead to no approval.
+pub(super) fn of(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> Vec<Spot> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    if !state.account().may_have_refusal() {
+        return Vec::new();
+    }
+    let (inside, ahead) = (super::visits_in(ctx, it.region, it.at), super::ahead(ctx, it));
+    let is_cut_off = |spot: &Spot| {
+        let is_inside = inside.iter().any(|it| std::ptr::eq(*it, spot.visit(state)));
+        let lines = is_inside.then(|| refusals::lines_that_read(ctx, *spot)).flatten();
+        let Some(lines) = lines.map(|it| it.visit(state)) else { return false };
+        let flows = lines.decision.iter().flat_map(|it| &it.flows);
+        let from = flows.map(|it| Point::In(definition.flow(*it).target));
+        let is_last = |at| asks(ctx, at) || is_end(ctx, at);
+        let is_wall = |at| is_event(ctx, at) || matches!(at, Point::Out(it) if is_last(it));
+        let way = way::reach_until(definition, from, is_wall);
+        let asked = Vec::from_iter(way.iter().map(|it| it.element()).filter(|it| asks(ctx, *it)));
+        let has_answered = |it: &&Visit| {
+            it.gave > lines.gave && asked.contains(&it.element) && has_approved(ctx, it)
+        };
+        asked.iter().any(|it| ahead.contains(it))
+            && !way.iter().any(|it| goes_on(ctx, it.element()))
+            && !inside.iter().any(has_answered)
+    };
+    way::current(definition, state, None).into_iter().filter(is_cut_off).collect()
+}
+
+/// True for a node at which others than the initiator approve.
+fn asks(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let source = ctx.element(node);
+    let approves = match source.kind {
+        ElementKind::UserTask(_) => {
+            (!way::is_plain_task(source) || verdict::name(source).is_some())
+                && !people::is_submission(ctx, node)
+        }
+        _ => way::is_decision(source),
+    };
+    approves && !way::pays(source)
+}
+
+fn is_end(ctx: &Ctx<'_>, at: ElementIndex) -> bool {
+    matches!(ctx.element(at).kind, ElementKind::EndEvent(_))
+}
+
+/// True for an end that is no refusal.
+fn goes_on(ctx: &Ctx<'_>, at: ElementIndex) -> bool {
+    matches!(&ctx.element(at).kind, ElementKind::EndEvent(end) if !end.rejected)
+        && !way::fails(ctx.model.definition(), at)
+}
+
+/// Their debts, if a terminate end is about to approve the request. A caller judges the end of a call.
+pub(in crate::account) fn before_end(
+    ctx: &Ctx<'_>,
+    end: ElementIndex,
+    outcome: &str,
+) -> Vec<Entry> {
+    let state = ctx.state();
+    if state.parent().is_some() || !throws_of(ctx.element(end)).contains(&Throw::Terminate) {
+        return Vec::new();
+    }
+    let debts = of(ctx, &WHOLE).into_iter().map(|spot| {
+        let reason = told(ctx, spot.visit(state).element);
+        let entry = Entry::new(DebtKind::Refusal, state, spot, spot.visit(state).gave);
+        Entry { reason: Some(reason), ..entry }
+    });
+    let counts = |it: &Entry| {
+        ctx.model.is_main(it.element)
+            && means_approval(ctx, it.element, outcome)
+            && !is_overruled(ctx, &WHOLE, it.element)
+            && !waivers::covers(ctx, it.kind, it.id)
+    };
+    debts.filter(counts).collect()
+}
+
+pub(super) fn told(ctx: &Ctx<'_>, node: ElementIndex) -> String {
+    let id = &ctx.element(node).id;
+    format!(
+        "{id} lacks the approval, because its refusal was cut off before anybody had answered it"
+    )
+}

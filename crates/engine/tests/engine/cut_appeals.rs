@@ -1,0 +1,104 @@
+//! A refusal that lines lead to further people, or back to its node, stands until one of them has approved.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const LACKS: &str = "lacks the approval";
+const REJECTS: &str = "complete b user=bob decision=reject";
+const PAY: &str = "job pay pays=true -> e\nend e";
+const APPEAL: &str = "user r who=ceo -> pe";
+const APPEAL_OR_GIVE_UP: &str = "user r who.initiator=true -> y\nxor y -> ap [= appeals], n default
+    user ap who=ceo -> pe\nend n rejected";
+
+fn started(process: &str, called: &'static str) -> Family {
+    let mut family = Family::start(process, called);
+    family.members[0].may_stop = true;
+    family
+}
+
+/// Bob's reject leads to `r`.
+fn bob(behind: &str) -> String {
+    format!(
+        "user b who=bob +guarded=amount -> x\nxor x -> r [= decision = \"reject\"], pe default\n{behind}"
+    )
+}
+
+#[test]
+fn the_timer_of_a_sub_process_answers_no_refusal() {
+    let with_clerk = "user r who=ceo -> k\nuser k assignee=kim -> pe";
+    for (behind, then, wanted) in [
+        (APPEAL, "", LACKS),
+        (APPEAL_OR_GIVE_UP, "", LACKS),
+        (APPEAL_OR_GIVE_UP, "complete r user=ines $appeals=true; ", LACKS),
+        (with_clerk, "complete r user=ceo; ", "pay"),
+        ("user r assignee=kim -> pe", "", "pay"),
+    ] {
+        let inside = bob(behind);
+        let mut family = started(
+            &format!(
+                "start s -> p\nsub p -> pay {{\nstart ps -> b\n{inside}\nend pe\n}}
+                boundary t on=p duration=PT1H -> pay\n{PAY}"
+            ),
+            IDLE,
+        );
+        family.caller(&format!("{REJECTS}; {then}wait 3600000"));
+        assert_eq!(family.state().contains(LACKS), wanted == LACKS, "{behind}: {then}");
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_terminate_end_approves_no_request_with_such_a_refusal() {
+    for behind in [APPEAL, "user r who.initiator=true -> b"] {
+        let stopped = |kim: &str| {
+            let process = format!(
+                "start s -> f\nand f -> b, t\n{}\nend pe outcome=approved
+                user t who=kim {kim} -> te\nend te terminate outcome=approved",
+                bob(behind)
+            );
+            let mut family = started(&process, IDLE);
+            family.caller(&format!("{REJECTS}; complete t user=kim"));
+            family
+        };
+        assert_eq!(stopped("+guarded=amount").state(), "completed approved");
+        for (mend, wanted) in [
+            ("resolve #ID", "b, t"),
+            ("mend #ID skip user=root groups=admin", "completed approved"),
+        ] {
+            let mut family = stopped("");
+            says(&family.state(), LACKS);
+            family.caller(&mend.replace("ID", &family.incident().to_string()));
+            assert_eq!(family.state(), wanted);
+        }
+    }
+}
+
+#[test]
+fn a_deadline_decides_no_appeal() {
+    let appeal = "user r who=ceo deadline=PT1H/pass -> pe";
+    let process = format!("start s -> b\n{}\nxor pe -> pay\n{PAY}", bob(appeal));
+    let mut family = started(&process, IDLE);
+    family.caller(&format!("{REJECTS}; wait 3600000"));
+    says(&family.state(), "the refusal at b has led to r, and nobody has decided there");
+    family.caller(&format!("resolve #{}; complete r user=ceo", family.incident()));
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_payment_is_not_tried_again_while_a_refusal_is_open() {
+    let process = format!(
+        "start s -> f\nand f -> b, pay\n{}\nend pe outcome=e\n{PAY} outcome=e",
+        bob("user r who.initiator=true -> b")
+    );
+    for failure in ["fail-job pay backoff=5000", "fail-job pay", "fail-job pay left=0"] {
+        let mut family = started(&process, IDLE);
+        family.caller(&format!("activate pay; {failure}; {REJECTS}; wait 6000"));
+        let again = family.caller(&format!("resolve #{}", family.incident()));
+        says(&again, "JOB_EXHAUSTED: the payment is not tried again");
+        says(&family.caller("activate pay"), "JOB_NOT_AVAILABLE");
+        family.caller("complete r user=ines; complete b user=bob");
+        family.caller(&format!("resolve #{}", family.incident()));
+        says(&family.caller("activate pay"), "attempt 2");
+    }
+}
