@@ -355,9 +355,8 @@ impl LeftOut {
             near.extend(left_behind::around(ctx, visit));
         }
         let mut far = BTreeSet::new();
-        let is_by_hand = others.contains(&Point::Out(visit.element))
-            && computed::has_worker(ctx.element(visit.element))
-            && later.iter().any(|it| !other.contains(&it.element) && has_set_chooser(ctx, it));
+        let is_by_hand =
+            later.iter().any(|it| !other.contains(&it.element) && has_set_chooser(ctx, it));
         if is_by_hand || own.difference(&other).chain(&near).any(|it| has_results(ctx, *it)) {
             far = ahead(others, None);
             far.extend(all(ctx).filter(|it| ctx.element(*it).is_event_sub_process()));

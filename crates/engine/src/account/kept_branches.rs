@@ -119,20 +119,32 @@ fn missed_at(ctx: &Ctx<'_>, spot: Spot) -> Option<Vec<Arc<str>>> {
         path.map_or(&[][..], |it| &it[..state.passed_before(region)])
     });
     let newer = Vec::from_iter(before.filter(|it| it.gave > since));
+    newer.first()?;
+    let changed = rests::changed(state, spot.branch, since, 0);
+    // A time or the number of a round is made of nothing that has changed.
+    let has_new_source = |name: &str| {
+        changed.iter().any(|it| *it.name != *name && ctx.model.made_of(&it.name).contains(name))
+    };
     let is_new = |it: &rests::Changed| {
         newer.iter().any(|step| {
-            calls::computes(ctx, ctx.model, step.element, &it.name)
-                && account.was_changed(&it.name, step.gave.saturating_sub(1), step.left)
+            let is_result = || {
+                has_effect(ctx.element(step.element))
+                    || (calls::computes(ctx, ctx.model, step.element, &it.name)
+                        && has_new_source(&it.name))
+            };
+            account.was_changed(&it.name, step.gave.saturating_sub(1), step.left)
+                && (is_task || is_result())
         })
     };
-    newer.first()?;
     let names = if is_task {
         let done = visit.done.as_deref();
         let was_skipped = done.is_some_and(|it| it.automatic == Some(Automatic::Skipped));
         rests::of_choice_among(ctx, spot.branch, node, since, was_skipped, &is_new)
     } else {
-        let changed = rests::changed(state, spot.branch, since, 0).into_iter().filter(is_new);
-        let old = changed.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null)));
+        let old = changed
+            .iter()
+            .filter(|it| is_new(it))
+            .map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null)));
         let old = Variables::from_iter(old);
         let [then, now] =
             [&old, &Variables::new()].map(|it| computed::anew(ctx, spot.branch, node, it));

@@ -12,7 +12,7 @@ use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
     elsewhere, handed_in, interrupted, kept_branches, locals, lost_events, open_work, pays,
-    recount, refusals, rests, tokens, unfinished_calls, waivers, way,
+    recount, refusals, rests, tokens, tried_payments, unfinished_calls, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -136,9 +136,7 @@ pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
         return;
     }
     let mut work = BTreeSet::from_iter(with_other_values(ctx, before));
-    let is_refused =
-        !refusals::standing(ctx, None).is_empty() || !refusals::of_side_branches(ctx).is_empty();
-    if is_refused {
+    if !refusals::standing(ctx, None).is_empty() || !refusals::of_side_branches(ctx).is_empty() {
         work.extend(
             open_work::untouched(ctx, before).into_iter().filter(|it| pays(ctx.element(it.2))),
         );
@@ -149,11 +147,7 @@ pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
             ctx.park(branch, element, IncidentCode::NotEarned, message);
         }
     }
-    for work in open_work::tried_payments(ctx).into_iter().filter(|_| is_refused) {
-        if !missing_at(ctx, work.1, work.2).is_empty() {
-            open_work::stop_attempts(ctx, work);
-        }
-    }
+    tried_payments::check(ctx);
 }
 
 /// The open work that may go out with values that this step has changed.
@@ -197,7 +191,7 @@ pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex) -> bool {
     true
 }
 
-fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
+pub(super) fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
     const TOLD_MAX: usize = 10;
     let mut told: Vec<String> = Vec::new();
     for reason in missing.iter().take(TOLD_MAX).map(|it| it.told(ctx)) {
@@ -245,6 +239,9 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
             return format!("reroute the instance to {node}, or skip this incident");
         }
         let ways = match debt.kind {
+            _ if back::would_pay_again(ctx, debt) => {
+                "to ask again would pay again, so reroute the instance, or skip this incident"
+            }
             DebtKind::Value if debt.retry.is_none() => "then resolve this incident, or skip it",
             DebtKind::Decision if debt.id == calls::OF_CALLERS => {
                 "resolve this incident when that is done, or skip it"

@@ -36,6 +36,7 @@ pub(crate) mod called;
 pub(crate) mod refused_ends;
 pub(crate) mod elsewhere;
 pub(crate) mod open_work;
+mod tried_payments;
 pub(crate) mod debts;
 mod dropped;
 pub(crate) mod lost_events;
@@ -125,7 +126,7 @@ impl Entry {
         Self { kind, spot: Spot { branch, index }, element, id, people, names, retry, reason }
     }
 
-    /// False if going back to its visit would not end it, or if nothing would wait for the answer.
+    /// False if going back to its visit would not end it or would pay twice, or if nothing would wait for the answer.
     pub(crate) fn can_be_asked_again(&self, ctx: &Ctx<'_>) -> bool {
         self.id != calls::OF_CALLERS
             && (self.kind != DebtKind::Refusal || ctx.model.speaks_for_request(self.element))
@@ -133,6 +134,7 @@ impl Entry {
             && !waivers::is_outdated(ctx, self)
             && !waivers::is_of_detour(ctx, self)
             && !matches!(self.retry, Some(recount::Retry::Impossible))
+            && !crate::back::would_pay_again(ctx, self)
     }
 
     /// What is missing, in words.

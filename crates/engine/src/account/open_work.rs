@@ -7,10 +7,9 @@ use bpmn::{Element, ElementIndex, ElementKind};
 
 use super::{elsewhere, goes_out, pays};
 use crate::approval;
-use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::element::repetition;
-use crate::event::{BackKind, BranchReadmitted, IncidentCode, JobFailed, Readmission};
+use crate::event::{BackKind, BranchReadmitted, Readmission};
 use crate::flow::region;
 use crate::instance::{Instance, Job, Measure, Stage};
 use crate::key::LocalId;
@@ -59,29 +58,9 @@ pub(super) fn untouched(ctx: &Ctx<'_>, before: &Instance) -> Vec<Work> {
     cashiers(ctx).into_iter().chain(jobs.map(|(id, it)| (*id, it.branch, it.element))).collect()
 }
 
-/// The payments that a worker has tried, and that are to be tried again.
-pub(super) fn tried_payments(ctx: &Ctx<'_>) -> Vec<Work> {
-    let state = ctx.state();
-    let jobs = state.activities().having(Measure::Jobs).filter(|(id, it)| {
-        let is_next = |job: &Job| is_for_workers(job) && job.attempt > 0 && job.dispatch.is_none();
-        pays(ctx.element(it.element)) && state.job(**id).is_some_and(is_next)
-    });
-    jobs.map(|(id, it)| (*id, it.branch, it.element)).collect()
-}
-
 /// True for the job of an activity that nobody has, and that has attempts left.
-fn is_for_workers(job: &Job) -> bool {
+pub(super) fn is_for_workers(job: &Job) -> bool {
     job.lease.is_none() && job.handler.is_none() && job.continues.is_none() && job.attempts_left > 0
-}
-
-/// Takes the attempts from such a payment. It keeps its key, because an earlier attempt may have paid.
-pub(super) fn stop_attempts(ctx: &mut Ctx<'_>, (job, branch, element): Work) {
-    let message =
-        "the payment is not tried again while a refusal is open, or a node is to be asked again";
-    let (retry_at, variables) = (ctx.now, Variables::new());
-    ctx.emit(JobFailed { job, attempts_left: 0, retry_at, message: message.to_owned(), variables });
-    let told = format!("{message}; resolve this incident when that is settled");
-    ctx.raise(Some(job), branch, element, IncidentCode::JobExhausted, told);
 }
 
 /// Cancels work that is to begin again. A task then has the people whom it has now.
@@ -109,11 +88,6 @@ pub(crate) fn take_back(ctx: &mut Ctx<'_>, before: &Instance) {
                 ctx.clear_locals(branch);
             }
             elsewhere::holds_up(ctx, branch, element, Stage::Entering);
-        }
-    }
-    for work in tried_payments(ctx) {
-        if elsewhere::is_being_settled(ctx, work.1, work.2) {
-            stop_attempts(ctx, work);
         }
     }
 }

@@ -429,7 +429,12 @@ impl<'c, 'a> Recount<'c, 'a> {
         let (before, cause) = known.unwrap_or_else(|| (write.before.clone(), Cause::default()));
         // Any other result may be a proposal that people are meant to replace.
         let is_certain = self.is_count(write.name);
-        let is_locked = answers::has_all_forms(self.ctx);
+        // Lines that have read a result may have chosen this person to correct it.
+        let mut choices = self.standing.iter().map(|it| it.visit(self.ctx.state()));
+        let was_read = choices.any(|it| {
+            it.gave < write.at && it.decision.iter().any(|it| it.inputs.contains_key(write.name))
+        });
+        let is_locked = !was_read && answers::has_all_forms(self.ctx);
         Some((again.unwrap_or(before), Cause { sources, is_certain, is_locked, ..cause }))
     }
 

@@ -35,10 +35,9 @@ pub(super) fn approved_in(
     outer.collect()
 }
 
-/// The variables of a called instance for which a guard in a call beside it has approved another value.
+/// The variables of a called instance for which a guard in a call beside it has approved another value, and none here.
 pub(super) fn approved_beside(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     let state = ctx.state();
-    let is_waived = state.account().waived_at(DebtKind::Value, calls::OF_CALLERS).is_some();
     let found = calls::in_caller(ctx, |caller, own| {
         let there = caller.state();
         let others = there.activities().having(Measure::Calls).filter_map(|(_, it)| {
@@ -47,17 +46,32 @@ pub(super) fn approved_beside(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
                 it.element != own.element && !there.is_of_another_run(it.branch, own.branch);
             Some((it.element, call.child.filter(|_| is_beside)?))
         });
-        let approved = others.flat_map(|it| approved_in(caller, it));
-        let differing = approved.flat_map(|(name, value)| {
-            let old = there.variable(own.branch, &name);
-            let names = calls::handed(caller.model, own.element, &name).into_iter();
-            names.filter(move |it| {
-                state.variable(branch, it).is_some_and(|it| Some(it) == old && *it != value)
-            })
-        });
-        differing.collect()
+        let mut found = Vec::new();
+        for (call, child) in others {
+            for (name, value) in called::inside(ctx, child, with_values).into_iter().flatten() {
+                let outer = calls::outer_name(caller.model, call, &name).into_iter();
+                let mut names = outer.flat_map(|it| calls::handed(caller.model, own.element, it));
+                found.extend(names.find(|it| {
+                    calls::outer_name(caller.model, own.element, it).is_some()
+                        && state.variable(branch, it).is_some_and(|own| *own != value)
+                }));
+            }
+        }
+        found
     });
-    found.filter(|_| !is_waived).unwrap_or_default()
+    let mut found = found.unwrap_or_default();
+    found.retain(|it| {
+        state.account().waived_at(DebtKind::Value, calls::OF_CALLERS).is_none()
+            && !calls::approved(ctx, None, false).contains(it)
+    });
+    found
+}
+
+/// What the guards of an instance have approved.
+fn with_values(ctx: &Ctx<'_>) -> Vec<(String, Value)> {
+    let value = |name: &str| ctx.state().variable(Instance::ROOT_BRANCH, name).cloned();
+    let names = calls::approved(ctx, None, false).into_iter();
+    names.filter_map(|it| Some((value(&it)?, it))).map(|it| (it.1, it.0)).collect()
 }
 
 /// The debts of the calls in a flow that an event sub-process has replaced.

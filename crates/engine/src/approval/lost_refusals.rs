@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{Approval, ElementIndex};
+use bpmn::{Approval, ElementIndex, Mode};
 
 use super::{added_before, earlier_call, rules_of, vote};
 use crate::account::weight::{self, Weight};
@@ -137,7 +137,7 @@ fn is_of_one_of(item: &WorkItem, people: &BTreeSet<String>) -> bool {
     [item.person(), item.meant_for()].into_iter().flatten().any(|it| people.contains(it))
 }
 
-/// True if a vote can't pass yet: somebody has not answered whose lost veto or word would outweigh its approvals.
+/// True if a vote can't pass yet: somebody has not answered whose lost reject or word would outweigh its approvals.
 pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let Some((task, rules)) = super::decide::task_and_rules(ctx, id) else { return false };
     let has_lost = |silent: Vec<&WorkItem>, counts: Objection| {
@@ -149,6 +149,9 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let silent = deciding.map(|it| task.items[it].as_ref()).filter(|it| it.is_pending());
     has_lost(vote::silent_vetoes(rules, task).collect(), objects)
         || has_lost(silent.collect(), holds_back)
+        || (matches!(rules.mode, Mode::Vote { .. })
+            && !objecting(ctx, id).is_empty()
+            && is_refusal(&word_of(ctx, id)))
 }
 
 /// True if the last word in the place of a work item is a refusal: whoever had it, and in whatever

@@ -16,6 +16,7 @@
 //! alone: somebody was asked again, and decides first.
 
 mod deadline;
+mod order;
 mod voting;
 
 use std::sync::Arc;
@@ -107,6 +108,11 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
         let mut words = task.items.values().filter_map(|item| refusal(rules, item));
         let word = words.next().filter(|first| words.all(|it| it == *first));
         return Verdict::of(word.unwrap_or(REJECT));
+    }
+    if found.decision.as_deref().is_none_or(|it| !is_refusal(it))
+        && order::has_overtaken(rules, task)
+    {
+        return None;
     }
     let counts = counting_part(rules, task);
     let has_spoken = |item: &WorkItem| {

@@ -268,6 +268,15 @@ pub(crate) fn repeated_work(ctx: &Ctx<'_>, entry: &Entry) -> Option<String> {
     (!ids.is_empty()).then(|| ids.join(", "))
 }
 
+/// True if that work has a payment that nothing would undo.
+pub(crate) fn would_pay_again(ctx: &Ctx<'_>, entry: &Entry) -> bool {
+    let to = target_for(ctx, entry).filter(|it| !goes_straight_on(ctx, entry, *it));
+    let mut work = to.into_iter().flat_map(|it| begun(ctx, it));
+    work.any(|it| {
+        ctx.element(it).extras().pays == Some(true) && account::calls::sends_for_good(ctx, it)
+    })
+}
+
 fn goes_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     can_go_straight_on(ctx, entry, to) && !is_undone_first(ctx, entry, to)
 }

@@ -40,7 +40,7 @@ pub(crate) mod effects;
 pub use ask_again::changed_names;
 pub(crate) use ask_again::{
     ASKED_AGAIN, for_debt as ask_again, go_back_if_due, holds_up, is_asked_again, is_going_back,
-    repeated_work, target as way_back_to, work_left_behind,
+    repeated_work, target as way_back_to, work_left_behind, would_pay_again,
 };
 pub(crate) use correct::{correct, reopen};
 pub(crate) use end_instance::{

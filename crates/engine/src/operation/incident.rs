@@ -118,13 +118,15 @@ fn missing(ctx: &Ctx<'_>, incident: &Incident) -> Vec<Entry> {
 /// Goes on with what the last check has stopped. It checks again.
 fn go_on(ctx: &mut Ctx<'_>, incident: &Incident) {
     let Incident { branch, element, .. } = *incident;
-    match incident.activity {
-        Some(activity) => {
+    let attempts = incident.activity.and_then(|it| Some(ctx.state().job(it)?.attempts_max));
+    match (incident.activity, attempts) {
+        (Some(job), Some(attempts_left)) => ctx.emit(JobRetried { job, attempts_left }),
+        (Some(activity), None) => {
             ctx.emit(BranchUnparked { activity });
             ctx.push(Move::Work { branch, element });
         }
-        None if ctx.state().is_alive(Instance::ROOT_REGION) => {}
-        None => region::complete_scope(ctx, Instance::ROOT_REGION, element),
+        (None, _) if ctx.state().is_alive(Instance::ROOT_REGION) => {}
+        (None, _) => region::complete_scope(ctx, Instance::ROOT_REGION, element),
     }
 }
 

@@ -266,6 +266,14 @@ fn one_unit_each(desk: &Desk<'_, '_>, units: &[UnitSpec]) -> Vec<UnitSpec> {
 fn outcome(rules: &Approval, units: &[UnitSpec]) -> Option<Outright> {
     let lead = units.iter().any(|unit| unit.part == ParticipantPart::Lead);
     let counts = if lead { ParticipantPart::Lead } else { ParticipantPart::Voter };
+    let may_stop = |unit: &UnitSpec| {
+        unit.part == ParticipantPart::Assist
+            && unit.approved.is_none()
+            && (unit.inherits_veto || unit.person().is_some_and(|it| vote::has_veto(rules, it)))
+    };
+    if lead && !rules.lead_ends_assist && units.iter().any(may_stop) {
+        return None;
+    }
     let mut deciding = units.iter().filter(|unit| unit.part == counts);
     let standing = if rules.mode == Mode::Any {
         deciding.find(|unit| unit.approved.is_some())?

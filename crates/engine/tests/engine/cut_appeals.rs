@@ -84,21 +84,3 @@ fn a_deadline_decides_no_appeal() {
     family.caller(&format!("resolve #{}; complete r user=ceo", family.incident()));
     assert_eq!(family.state(), "pay");
 }
-
-#[test]
-fn a_payment_is_not_tried_again_while_a_refusal_is_open() {
-    let process = format!(
-        "start s -> f\nand f -> b, pay\n{}\nend pe outcome=e\n{PAY} outcome=e",
-        bob("user r who.initiator=true -> b")
-    );
-    for failure in ["fail-job pay backoff=5000", "fail-job pay", "fail-job pay left=0"] {
-        let mut family = started(&process, IDLE);
-        family.caller(&format!("activate pay; {failure}; {REJECTS}; wait 6000"));
-        let again = family.caller(&format!("resolve #{}", family.incident()));
-        says(&again, "JOB_EXHAUSTED: the payment is not tried again");
-        says(&family.caller("activate pay"), "JOB_NOT_AVAILABLE");
-        family.caller("complete r user=ines; complete b user=bob");
-        family.caller(&format!("resolve #{}", family.incident()));
-        says(&family.caller("activate pay"), "attempt 2");
-    }
-}

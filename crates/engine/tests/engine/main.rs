@@ -31,6 +31,8 @@ mod words_of_files;
 mod answers_of_workers;
 mod skipped_rounds;
 mod cut_appeals;
+mod overtaken_votes;
+mod tried_payments;
 mod derived_values;
 mod unknown_values;
 mod other_choosers;

@@ -1,0 +1,78 @@
+//! A task does not pass while somebody is silent who has rejected it, or who comes first and could.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const PAY: &str = "job pay pays=true -> e\nend e outcome=e";
+const WAITS_FOR_LAW: &str = "+veto=law +leadEndsAssist=false";
+
+/// The task `a` waits for a person, and goes by their word.
+fn waits_for(person: &str, process: &str, acts: &str, rejected: &str) {
+    for (word, wanted) in [("approve", "pay"), ("reject", rejected)] {
+        let mut family = Family::start(process, IDLE);
+        for act in acts.split("; ").filter(|it| !it.is_empty()) {
+            assert!(!family.caller(act).starts_with('!'), "{act}");
+        }
+        assert_ne!(family.state(), "pay", "{process}");
+        family.caller(&format!("complete a user={person} decision={word}"));
+        assert_eq!(family.state(), wanted, "{process}");
+    }
+}
+
+#[test]
+fn the_change_of_a_later_voter_goes_to_whoever_could_stop_the_task_before() {
+    let sequence = "who=law,ann*3,cy +mode=vote +order=sequential +passAt=weight~3";
+    for rules in [
+        format!("who=ann!lead,law!assist {WAITS_FOR_LAW}"),
+        format!("{sequence} +veto=law"),
+        format!("{sequence} +rejectAt=1"),
+    ] {
+        let process = format!("start s -> a\nuser a {rules} +guarded=amount -> pay\n{PAY}");
+        let acts = "complete a user=law; complete a user=ann $amount=90000";
+        waits_for("law", &process, acts, "rejected a");
+    }
+}
+
+#[test]
+fn a_rule_that_approves_for_the_lead_leaves_the_veto_of_an_assistant() {
+    for (lead, rule) in [("ann", "+dedupe=adjacent"), ("ines", "+onSelf=skip")] {
+        let process = format!(
+            "start s -> d\nuser d who=ann -> a\nuser a who={lead}!lead,law!assist {WAITS_FOR_LAW} {rule} -> pay\n{PAY}"
+        );
+        waits_for("law", &process, "complete d user=ann", "rejected a");
+    }
+}
+
+#[test]
+fn a_vote_waits_for_the_lost_rejects_that_would_decide_it() {
+    let rejects = "complete a user=cfo decision=reject";
+    let again = "complete l user=lea $iban=2; complete m user=max; complete l user=lea";
+    let transfer = "transfer a user=cfo to=dep";
+    for (rule, acts, person) in [
+        ("+rejectAt=1", format!("{rejects}; {again}"), "cfo"),
+        ("+veto=cfo", format!("{rejects}; {again}; {transfer}"), "dep"),
+        ("+veto=cfo", format!("{transfer}; complete a user=dep decision=reject; {again}"), "cfo"),
+    ] {
+        let process = format!(
+            "start s -> m\nuser m who=max +guarded=iban -> f\nand f -> a, l\nuser l who=lea -> j\nand j -> x
+            user a who=cfo,b1,b2 +mode=vote +passAt=2 {rule} -> j
+            xor x -> no [= decisions.a = \"reject\"], pay default\nend no outcome=no rejected\n{PAY}"
+        );
+        let acts = format!("complete m user=max; {acts}; complete a user=b1; complete a user=b2");
+        waits_for(person, &process, &acts, "rejected no");
+    }
+}
+
+#[test]
+fn only_an_administrator_removes_a_step_that_has_rejected() {
+    let process =
+        format!("start s -> d\nuser d who=dee -> a\nuser a who=ann +onReject=d -> pay\n{PAY}");
+    let mut family = Family::start(&process, IDLE);
+    family.caller("insert before=a who=law user=dee; complete d user=dee");
+    family.caller("complete a user=law decision=reject");
+    says(&family.caller("remove-step #5 user=dee"), "only an administrator");
+    family
+        .caller("remove-step #5 user=root groups=admin; complete d user=dee; complete a user=ann");
+    assert_eq!(family.state(), "pay");
+}
