@@ -71,7 +71,7 @@ pub(super) fn finished(state: &Instance) -> BTreeMap<ElementIndex, Key> {
 }
 
 /// The instances that the visits which count have called, whether they have ended, were broken off or are running.
-pub(super) fn instances(ctx: &Ctx<'_>) -> Vec<(Key, Spot)> {
+pub(crate) fn instances(ctx: &Ctx<'_>) -> Vec<(Key, Spot)> {
     let (state, mut found) = (ctx.state(), Vec::new());
     for spot in way::current(ctx.model.definition(), state, None) {
         let broken_off = state.account().broken_off(spot.visit(state)).map(|it| it.child);

@@ -357,13 +357,14 @@ impl LeftOut {
         let mut far = BTreeSet::new();
         let is_by_hand =
             later.iter().any(|it| !other.contains(&it.element) && has_set_chooser(ctx, it));
-        if is_by_hand || own.difference(&other).chain(&near).any(|it| has_results(ctx, *it)) {
+        let is_by_file = own.difference(&other).chain(&near).any(|it| has_results(ctx, *it));
+        if is_by_hand || is_by_file {
             far = ahead(others, None);
             far.extend(all(ctx).filter(|it| ctx.element(*it).is_event_sub_process()));
             let is_chosen = |it: ElementIndex| {
                 passed.contains(&it) && ctx.model.asks_at(it).any(|it| reads_result(ctx, it))
             };
-            far.retain(|it| !is_met(*it) || is_chosen(*it));
+            far.retain(|it| !is_met(*it) || (is_by_file && is_chosen(*it)));
         }
         let is_refusal = |it: &ElementIndex| {
             matches!(&ctx.element(*it).kind, ElementKind::EndEvent(end) if end.rejected)

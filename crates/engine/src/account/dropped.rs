@@ -332,11 +332,13 @@ fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
 }
 
 /// True for a variable that nobody guards and the file does not compute, if it chooses at or before a node in
-/// another way than through a guarded field.
+/// another way than through a guarded field, or a result that the node guards and has never objected to.
 fn may_turn(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let definition = ctx.model.definition();
     let is_guarded_field = |it: &String| {
-        ctx.model.field(it).is_some_and(|it| it.calculate.is_some()) && choices::is_guarded(ctx, it)
+        (ctx.model.field(it).is_some_and(|it| it.calculate.is_some())
+            && choices::is_guarded(ctx, it))
+            || (choices::concerns(ctx, node, it, false) && !ctx.state().has_had_objection(node))
     };
     let made = ctx.model.made_of(name).into_iter().filter(|it| !is_guarded_field(it));
     let choosers = made.flat_map(|it| ctx.model.choosing_by(&it));

@@ -11,8 +11,8 @@ use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 
 use super::way::is_decision;
 use super::{
-    Entry, Point, called, calls, can_approve, can_reach, choices, has_effect, refusals, rests,
-    still_to_come, tokens, unfinished_calls, waivers, way,
+    Entry, Point, called, calls, can_approve, can_reach, choices, has_effect, interrupted,
+    refusals, rests, still_to_come, tokens, unfinished_calls, waivers, way,
 };
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -188,6 +188,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     });
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
     nodes.extend(undone(ctx, branch, element));
+    nodes.extend(second_walk(ctx, element));
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
     let counts = |it: &ElementIndex| {
         ctx.model.speaks_for_request(*it) || calls::leads_to_payment(ctx, element)
@@ -302,6 +303,45 @@ fn undone(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<ElementInde
                 || rests::changed(state, branch, at, 0).iter().any(is_guarded))
     };
     state.lost_says().filter(is_awaited).map(|it| it.0).collect()
+}
+
+/// The nodes behind an undone say that a payment waits for too, because the second walk may take another way: guards,
+/// and whoever a refusal leads to.
+fn second_walk(ctx: &Ctx<'_>, work: ElementIndex) -> Vec<ElementIndex> {
+    let state = ctx.state();
+    if state.lost_says().next().is_none() || !calls::leads_to_payment(ctx, work) {
+        return Vec::new();
+    }
+    let behind =
+        can_reach(ctx.model.definition(), state.lost_says().map(|it| Point::In(it.0)), None);
+    let is_awaited = |node: &ElementIndex| {
+        is_decision(ctx.element(*node))
+            && ctx.model.speaks_for_request(*node)
+            && (choices::is_guard(ctx, *node) || state.account().has_refusal())
+    };
+    behind.into_iter().map(Point::element).filter(is_awaited).collect()
+}
+
+/// The debts of a payment for the guards beside it that were asked about a new value, and that an event has cut off.
+pub(super) fn cut_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Entry> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    if state.lost_says().next().is_none() {
+        return Vec::new();
+    }
+    let own = way::current(definition, state, Some(branch));
+    let is_owed = |spot: &Spot| {
+        let visit = spot.visit(state);
+        let since = way::since(definition, state, visit);
+        state.lost_say_at(visit.element).is_some()
+            && visit.done.is_none()
+            && interrupted::event_behind(ctx, *spot).is_some()
+            && !own.contains(spot)
+            && !state.is_of_another_run(spot.branch, branch)
+            && !waivers::covers(ctx, DebtKind::Decision, visit.gave)
+            && interrupted::misses_change(ctx, visit.element, &since)
+    };
+    let all = way::current(definition, state, None).into_iter().filter(is_owed);
+    all.map(|it| Entry::new(DebtKind::Decision, state, it, it.visit(state).gave)).collect()
 }
 
 /// The approvals of other values that no token is on its way to renew.

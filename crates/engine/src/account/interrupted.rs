@@ -399,7 +399,7 @@ fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex, is_against_refusa
 }
 
 /// True if a node guards a value that has changed, and nobody who has approved at these visits does.
-fn misses_change(ctx: &Ctx<'_>, node: ElementIndex, since: &[&Visit]) -> bool {
+pub(super) fn misses_change(ctx: &Ctx<'_>, node: ElementIndex, since: &[&Visit]) -> bool {
     let approvers = Vec::from_iter(since.iter().filter(|it| has_approved(ctx, it)));
     let said = ctx.state().decisions().iter().rfind(|it| it.element == node).map(|it| it.revision);
     let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, said.unwrap_or(0), 0);
@@ -457,7 +457,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let Some(found) = found else { return Vec::new() };
     let unapproved =
         |is_against_refusal| unapproved_since(ctx, (spot, found.at), way, is_against_refusal);
-    let may_be_owed = state.account().has_refusal() || state.account().has_changes();
+    let may_be_owed = state.account().may_have_refusal() || state.account().has_changes();
     let refused = || unapproved(true).filter(|_| may_be_owed);
     let Some((since, is_approved)) =
         unapproved(false).map(|it| (it, false)).or_else(|| Some((refused()?, true)))
@@ -473,8 +473,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     // A reject in an unfinished vote was not final, so any approver may decide instead.
     let has_approver =
         || since.iter().any(|it| has_approved(ctx, it) && !is_clerks(ctx, it.element));
-    let is_appealed =
-        |node| cut_appeals::of(ctx, &found).iter().any(|it| it.visit(state).element == node);
+    let is_appealed = |node| cut_appeals::is_at(ctx, &found, node);
     let is_refused = |node| {
         has_lost_final_refusal(ctx, node)
             || is_appealed(node)

@@ -75,6 +75,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
     let is_payment = calls::leads_to_payment(ctx, element);
     if is_payment {
         others.extend(unfinished_calls::in_replaced_flow(ctx));
+        others.extend(elsewhere::cut_off(ctx, branch));
     }
     others.extend(copies::missing_at(ctx, branch, element));
     others.retain(|it| !unfinished_calls::is_met(ctx, it));
@@ -239,7 +240,7 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
             return format!("reroute the instance to {node}, or skip this incident");
         }
         let ways = match debt.kind {
-            _ if back::would_pay_again(ctx, debt) => {
+            _ if debt.id != calls::OF_CALLERS && back::would_pay_again(ctx, debt) => {
                 "to ask again would pay again, so reroute the instance, or skip this incident"
             }
             DebtKind::Value if debt.retry.is_none() => "then resolve this incident, or skip it",

@@ -5,7 +5,7 @@
 
 use bpmn::{Element, ElementIndex, ElementKind};
 
-use super::{elsewhere, goes_out, pays};
+use super::{elsewhere, goes_out, pays, tried_payments};
 use crate::approval;
 use crate::ctx::Ctx;
 use crate::element::repetition;
@@ -48,7 +48,7 @@ pub(super) fn untouched(ctx: &Ctx<'_>, before: &Instance) -> Vec<Work> {
         // The engine makes the request of an endpoint once, and anew after an incident.
         let is_called =
             job.dispatch.is_some() && before.job(id).is_some_and(|it| it.attempts_left > 0);
-        is_for_workers(job)
+        (is_for_workers(job) || tried_payments::stop_of(state, id).is_some())
             && !is_called
             && (job.attempt == 0 || state.changed_since(opened).next().is_some())
     };

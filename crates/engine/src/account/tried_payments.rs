@@ -5,7 +5,7 @@ use super::{elsewhere, last_check, open_work, pays, refused_ends};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{IncidentCode, IncidentResolved, JobFailed, JobRetried};
-use crate::instance::Measure;
+use crate::instance::{Instance, Measure};
 use crate::key::LocalId;
 
 const WAITS: &str = "the payment is tried again once the other branches have settled a refusal, or have asked again";
@@ -22,14 +22,17 @@ pub(super) fn check(ctx: &mut Ctx<'_>) {
     }
 }
 
+/// The incident that has stopped a job.
+pub(super) fn stop_of(state: &Instance, job: LocalId) -> Option<LocalId> {
+    let mut own = state.incidents().iter().filter(|it| it.1.activity == Some(job));
+    own.find(|it| it.1.code == IncidentCode::NotEarned).map(|it| *it.0)
+}
+
 fn check_one(ctx: &mut Ctx<'_>, id: LocalId) {
     let state = ctx.state();
     let (Some(job), Some(open)) = (state.job(id), state.activity(id)) else { return };
     let (branch, element, attempts_left) = (open.branch, open.element, job.attempts_max);
-    let mut incidents = state.incidents().iter();
-    let stop =
-        incidents.find(|it| it.1.activity == Some(id) && it.1.code == IncidentCode::NotEarned);
-    let stop = stop.map(|(id, it)| (*id, it.message.clone()));
+    let stop = stop_of(state, id).map(|it| (it, state.incidents()[&it].message.clone()));
     if (stop.is_none() && !open_work::is_for_workers(job))
         || refused_ends::end_before(ctx, branch, element)
     {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::ElementIndex;
 use expr::Value;
 
-use super::{Entry, called, calls, rests};
+use super::{Entry, called, calls, choices, rests};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
@@ -50,6 +50,7 @@ pub(super) fn approved_beside(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
         for (call, child) in others {
             for (name, value) in called::inside(ctx, child, with_values).into_iter().flatten() {
                 let outer = calls::outer_name(caller.model, call, &name).into_iter();
+                let outer = outer.filter(|it| there.variable(own.branch, it).is_some());
                 let mut names = outer.flat_map(|it| calls::handed(caller.model, own.element, it));
                 found.extend(names.find(|it| {
                     calls::outer_name(caller.model, own.element, it).is_some()
@@ -63,14 +64,20 @@ pub(super) fn approved_beside(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     found.retain(|it| {
         state.account().waived_at(DebtKind::Value, calls::OF_CALLERS).is_none()
             && !calls::approved(ctx, None, false).contains(it)
+            && !is_computed(ctx, it)
     });
     found
 }
 
-/// What the guards of an instance have approved.
+/// True for a variable that means what the process makes of it, whatever it was given.
+fn is_computed(ctx: &Ctx<'_>, name: &str) -> bool {
+    choices::all(ctx).any(|it| calls::computes(ctx, ctx.model, it, name))
+}
+
+/// What the guards of an instance have approved, without its own results.
 fn with_values(ctx: &Ctx<'_>) -> Vec<(String, Value)> {
     let value = |name: &str| ctx.state().variable(Instance::ROOT_BRANCH, name).cloned();
-    let names = calls::approved(ctx, None, false).into_iter();
+    let names = calls::approved(ctx, None, false).into_iter().filter(|it| !is_computed(ctx, it));
     names.filter_map(|it| Some((value(&it)?, it))).map(|it| (it.1, it.0)).collect()
 }
 

@@ -14,7 +14,6 @@
 use bpmn::{ElementIndex, ElementKind, Mapping};
 
 use super::decide;
-use super::lost_refusals::{is_retracted, refuses};
 use super::permissions::{check_holder, check_person, refused};
 use crate::REJECT;
 use crate::account::rules;
@@ -155,10 +154,7 @@ pub(crate) fn remove_step(
     if inserted.by != operator.user && !is_admin(ctx, operator) {
         return Err(refused(operator, "has not inserted the step, and is not an administrator"));
     }
-    let mut said = ctx.state().decisions().iter().filter(|it| !is_retracted(it));
-    let last =
-        said.rfind(|it| it.element == inserted.element && inserted.users.contains(&it.operator));
-    if last.is_some_and(refuses) && !is_admin(ctx, operator) {
+    if ctx.state().account().has_step_refused(step) && !is_admin(ctx, operator) {
         return Err(refused(
             operator,
             "can't remove a step that has rejected; only an administrator can",

@@ -157,20 +157,19 @@ fn is_unpaid(ctx: &Ctx<'_>, visit: &crate::Visit) -> bool {
 
 /// The elements from a visit on whose work has begun.
 fn begun(ctx: &Ctx<'_>, from: Spot) -> Vec<ElementIndex> {
-    let state = ctx.state();
-    let has_begun = |spot: &Spot| {
-        let branch = state.branch(spot.branch);
-        let is_stopped = |id| {
-            state.activity(id).is_some_and(|it| matches!(it.state, ActivityState::Parked { .. }))
-        };
-        let waits = branch.at == Place::Moving
-            || matches!(branch.at, Place::Activity(id) if is_stopped(id));
-        let is_last = spot.index + 1 == branch.path.len();
-        let is_to_come = waits && is_last && spot.visit(state).called.is_empty();
-        !is_to_come && !was_declined(ctx, *spot) && !is_unpaid(ctx, spot.visit(state))
-    };
-    let visits = leave::visits_from(state, from.branch, from.index).into_iter().filter(has_begun);
-    visits.map(|spot| spot.visit(state).element).collect()
+    let visits = leave::visits_from(ctx.state(), from.branch, from.index).into_iter();
+    visits.filter(|it| has_begun(ctx, *it)).map(|it| it.visit(ctx.state()).element).collect()
+}
+
+fn has_begun(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let (state, branch) = (ctx.state(), ctx.state().branch(spot.branch));
+    let is_stopped =
+        |id| state.activity(id).is_some_and(|it| matches!(it.state, ActivityState::Parked { .. }));
+    let waits =
+        branch.at == Place::Moving || matches!(branch.at, Place::Activity(id) if is_stopped(id));
+    let is_last = spot.index + 1 == branch.path.len();
+    let is_to_come = waits && is_last && spot.visit(state).called.is_empty();
+    !is_to_come && !was_declined(ctx, spot) && !is_unpaid(ctx, spot.visit(state))
 }
 
 /// True if work that has gone out may be done again because of a change. A new submit of the initiator walks
@@ -271,10 +270,23 @@ pub(crate) fn repeated_work(ctx: &Ctx<'_>, entry: &Entry) -> Option<String> {
 /// True if that work has a payment that nothing would undo.
 pub(crate) fn would_pay_again(ctx: &Ctx<'_>, entry: &Entry) -> bool {
     let to = target_for(ctx, entry).filter(|it| !goes_straight_on(ctx, entry, *it));
-    let mut work = to.into_iter().flat_map(|it| begun(ctx, it));
-    work.any(|it| {
-        ctx.element(it).extras().pays == Some(true) && account::calls::sends_for_good(ctx, it)
-    })
+    to.is_some_and(|it| has_paid(ctx, leave::visits_from(ctx.state(), it.branch, it.index)))
+}
+
+/// True if such a payment has begun at one of these visits, or in its calls.
+fn has_paid(ctx: &Ctx<'_>, spots: Vec<Spot>) -> bool {
+    let is_so_inside = |there: &Ctx<'_>| {
+        has_paid(there, account::current(there.model.definition(), there.state(), None))
+    };
+    let mut calls = account::called::instances(ctx).into_iter().filter(|it| spots.contains(&it.1));
+    let pays = |spot: &Spot| {
+        let element = spot.visit(ctx.state()).element;
+        ctx.element(element).extras().pays == Some(true)
+            && account::calls::sends_for_good(ctx, element)
+            && has_begun(ctx, *spot)
+    };
+    spots.iter().any(pays)
+        || calls.any(|it| account::called::inside(ctx, it.0, is_so_inside) == Some(true))
 }
 
 fn goes_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
@@ -289,13 +301,17 @@ fn due(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
 /// The oldest outdated visit that the flow does not come to again by itself, and where to go back.
 fn outdated(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
     let (state, outdated) = (ctx.state(), rests::outdated(ctx, None));
-    // A correction to an end approves nothing.
+    // A correction to an end approves nothing, but other tokens may outlast it.
     let ends = |event: &Event| matches!(event, Event::Back(BackEvent::WentBack(went)) if matches!(ctx.element(went.to).kind, ElementKind::EndEvent(_)));
+    let goes_on = || {
+        let mut places = account::tokens(state).into_iter().map(|it| ctx.element(it.1.element()));
+        places.any(|it| !matches!(it.kind, ElementKind::EndEvent(_)))
+    };
     if outdated.is_empty()
         || state.outcome().is_some()
         || state.ending().is_some()
         || ctx.held.is_some()
-        || ctx.events().iter().any(ends)
+        || (ctx.events().iter().any(ends) && !goes_on())
         || planted::has(planted::Lapse::ChangeUnnoticed)
     {
         return None;

@@ -71,10 +71,7 @@ pub(crate) struct Account {
 struct Seldom {
     signed: BTreeSet<u64>,
     waived: BTreeMap<(DebtKind, u64), u64>,
-    /// For a step at a node that had visits when it began to wait, the number of the newest.
-    late_steps: BTreeMap<LocalId, u32>,
-    /// The parallel runs that a step is about. One of them takes it.
-    step_runs: BTreeMap<LocalId, Vec<LocalId>>,
+    steps: steps::Steps,
     /// Work items whose holder has changed since they were reminded.
     handed_on: BTreeSet<LocalId>,
     /// The newest task that was returned to the initiator, whoever has it now.
@@ -430,6 +427,7 @@ impl Instance {
             TaskEvent::ItemChanged(it) => self.enter_item(it),
             TaskEvent::Decided(it) => {
                 self.enter_decision(Some(it.task), it.decision.as_deref());
+                self.enter_word_of_step(it.task, it.decision.as_deref());
                 self.enter_end_of_task(it.task);
 
                 let last = self.last_transition.as_ref().filter(|_| it.automatic.is_none());

@@ -84,3 +84,17 @@ fn a_deadline_decides_no_appeal() {
     family.caller(&format!("resolve #{}; complete r user=ceo", family.incident()));
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn an_approver_who_follows_anyway_answers_no_refusal_in_a_call() {
+    let process = format!(
+        "start s -> c\nCALL\nflow c -> z\nboundary t on=c duration=PT1H -> z\nuser z who=zoe -> pay\n{PAY}"
+    );
+    for behind in [APPEAL, "user r who.initiator=true -> b"] {
+        let called = format!("start s -> b\n{}\nend pe", bob(behind));
+        let mut family = started(&process, called.leak());
+        family.child(REJECTS);
+        family.caller("wait 3600000; complete z user=zoe");
+        says(&family.state(), LACKS);
+    }
+}

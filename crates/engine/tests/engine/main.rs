@@ -31,6 +31,7 @@ mod words_of_files;
 mod answers_of_workers;
 mod skipped_rounds;
 mod cut_appeals;
+mod second_walks;
 mod overtaken_votes;
 mod tried_payments;
 mod derived_values;

@@ -70,7 +70,7 @@ fn only_an_administrator_removes_a_step_that_has_rejected() {
         format!("start s -> d\nuser d who=dee -> a\nuser a who=ann +onReject=d -> pay\n{PAY}");
     let mut family = Family::start(&process, IDLE);
     family.caller("insert before=a who=law user=dee; complete d user=dee");
-    family.caller("complete a user=law decision=reject");
+    family.caller("transfer a user=law to=dep; complete a user=dep decision=reject");
     says(&family.caller("remove-step #5 user=dee"), "only an administrator");
     family
         .caller("remove-step #5 user=root groups=admin; complete d user=dee; complete a user=ann");

@@ -63,3 +63,25 @@ fn no_resolve_repeats_a_payment() {
     assert!(!printed.contains("offer jobs"), "{printed}");
     says(&family.state(), "to ask again would pay again");
 }
+
+#[test]
+fn a_payment_that_waits_gets_a_new_key_for_a_new_amount() {
+    let mut family = beside_bob("user r who.initiator=true -> b");
+    family.caller(&format!("fail-job pay; {REJECTS}"));
+    says(&family.caller("complete r user=ines $amount=900"), "EFFECT_STAYS");
+    family.caller("complete b user=bob");
+    says(&family.caller("activate pay"), "attempt 1");
+}
+
+#[test]
+fn no_resolve_repeats_the_payment_of_a_call() {
+    let process = "start s -> p\nsub p -> e {\nstart ps -> c\nCALL\nflow c -> b\nend pe
+        user b who=bob -> x\nxor x -> r [= decision = \"reject\"], pe default\nuser r who=ceo -> pe\n}
+        boundary t on=p duration=PT1H -> e\nend e";
+    let mut family = Family::start(process, "start s -> pay\njob pay pays=true -> e\nend e");
+    family.members[0].may_stop = true;
+    family.child("complete-job pay");
+    family.caller(&format!("{REJECTS}; wait 3600000"));
+    family.caller(&format!("resolve #{}", family.incident()));
+    assert_eq!(family.members.len(), 2);
+}

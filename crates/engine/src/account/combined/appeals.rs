@@ -136,8 +136,7 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
     let has_decided = |it: &&Visit| {
         let has_word = it.decided.iter().any(|it| it.decision.is_some());
         appeals.contains(&it.element)
-            && !is_passed(ctx, it)
-            && !is_passed_by_deadline(ctx, it)
+            && !(is_passed(ctx, it) || is_passed_by_deadline(ctx, it))
             && !people::is_submission(ctx, it.element)
             && (it.gave > passed.gave || has_word || !is_plain(ctx.element(it.element)))
     };

@@ -4,7 +4,7 @@
 use bpmn::{ElementIndex, ElementKind, Throw};
 
 use super::{Interrupted, WHOLE, has_approved, is_event, is_overruled, means_approval, throws_of};
-use crate::account::{Entry, Point, refusals, waivers, way};
+use crate::account::{Entry, Point, called, choices, refusals, waivers, way};
 use crate::approval::verdict;
 use crate::back::Spot;
 use crate::ctx::Ctx;
@@ -37,6 +37,19 @@ pub(super) fn of(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> Vec<Spot> {
             && !inside.iter().any(has_answered)
     };
     way::current(definition, state, None).into_iter().filter(is_cut_off).collect()
+}
+
+/// True if a node has such a refusal, or an instance of its call that was broken off.
+pub(super) fn is_at(ctx: &Ctx<'_>, it: &Interrupted<'_>, node: ElementIndex) -> bool {
+    let mut calls = called::instances(ctx).into_iter();
+    of(ctx, it).iter().any(|it| it.visit(ctx.state()).element == node)
+        || calls.any(|(child, spot)| {
+            let has_one = |there: &Ctx<'_>| choices::all(there).any(|it| is_at(there, &WHOLE, it));
+            let visit = spot.visit(ctx.state());
+            visit.element == node
+                && visit.called.is_empty()
+                && called::inside(ctx, child, has_one) == Some(true)
+        })
 }
 
 /// True for a node at which others than the initiator approve.

@@ -1,28 +1,45 @@
 //! Which visits owe a temporary step.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use bpmn::ElementIndex;
+use serde::{Deserialize, Serialize};
 
 use super::Account;
 use crate::event::{InsertedStep, TaskOrigin};
 use crate::instance::{ActivityState, Instance, Measure};
 use crate::key::LocalId;
 
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Steps {
+    /// For a step at a node that had visits when it began to wait, the number of the newest.
+    late: BTreeMap<LocalId, u32>,
+    /// The parallel runs that a step is about. One of them takes it.
+    runs: BTreeMap<LocalId, Vec<LocalId>>,
+    /// Those whose last task was refused.
+    refused: BTreeSet<LocalId>,
+}
+
 impl Account {
+    pub(crate) fn has_step_refused(&self, step: LocalId) -> bool {
+        self.seldom.as_ref().is_some_and(|it| it.steps.refused.contains(&step))
+    }
+
     /// The number of visits of its node that a step came too late for.
     pub(crate) fn visits_before(&self, step: LocalId) -> u32 {
-        self.seldom.as_ref().and_then(|it| it.late_steps.get(&step).copied()).unwrap_or(0)
+        self.seldom.as_ref().and_then(|it| it.steps.late.get(&step).copied()).unwrap_or(0)
     }
 
     /// False if no temporary step has had a task yet.
     pub(crate) fn may_have_taken_steps(&self) -> bool {
-        self.seldom.as_ref().is_some_and(|it| !it.late_steps.is_empty())
+        self.seldom.as_ref().is_some_and(|it| !it.steps.late.is_empty())
     }
 }
 
 impl Instance {
     /// True if a step is about the items of other parallel runs than that of a branch.
     pub(crate) fn is_step_of_other_runs(&self, step: LocalId, branch: LocalId) -> bool {
-        let runs = self.account.seldom.as_ref().and_then(|it| it.step_runs.get(&step));
+        let runs = self.account.seldom.as_ref().and_then(|it| it.steps.runs.get(&step));
         let is_apart = |run: &LocalId| {
             let region = self.branches.get(run).map(|it| it.region);
             let mut around = self.branches_around(branch);
@@ -50,6 +67,16 @@ impl Instance {
         self.bind_step(step, runs);
     }
 
+    pub(super) fn enter_word_of_step(&mut self, task: LocalId, word: Option<&str>) {
+        if let Some(&TaskOrigin::Inserted { step }) = self.task(task).map(|it| &it.origin) {
+            let refused = &mut self.account.seldom().steps.refused;
+            match word.is_some_and(crate::is_refusal) {
+                true => refused.insert(step),
+                false => refused.remove(&step),
+            };
+        }
+    }
+
     /// The task of a step is about to end. If it comes again, that is for the same run.
     pub(super) fn enter_end_of_step(&mut self, task: LocalId) {
         if let Some(&TaskOrigin::Inserted { step }) = self.task(task).map(|it| &it.origin) {
@@ -64,13 +91,13 @@ impl Instance {
     pub(in crate::instance) fn enter_waiting(&mut self, step: LocalId, node: ElementIndex) {
         let visits = self.visits_that_stand().into_iter().filter(|(_, it)| it.element == node);
         if let Some(newest) = visits.map(|(_, it)| it.number).max() {
-            self.account.seldom().late_steps.insert(step, newest);
+            self.account.seldom().steps.late.insert(step, newest);
         }
     }
 
     fn bind_step(&mut self, step: LocalId, runs: Vec<LocalId>) {
         if !runs.is_empty() {
-            self.account.seldom().step_runs.insert(step, runs);
+            self.account.seldom().steps.runs.insert(step, runs);
         }
     }
 

@@ -357,3 +357,16 @@ fn a_temporary_step_comes_again_if_the_value_that_it_has_brought_is_set_back() {
     leads_to(&["a"], "loop, guarded", acts);
     leads_to(&["pay"], "loop, guarded", &format!("{acts}\ncomplete a user=cy decision=approve"));
 }
+
+#[test]
+fn a_correction_to_an_end_asks_again_for_the_tokens_that_outlast_it() {
+    leads_to(
+        &["a", "b"],
+        "fork, guarded",
+        "start by=ines $amount=100
+         complete a user=ann decision=approve
+         reroute to=a from=b siblings=keep user=root groups=admin reason=search
+         reroute to=b from=a siblings=keep user=root groups=admin reason=search
+         correct e $amount=900 user=root groups=admin reason=search",
+    );
+}

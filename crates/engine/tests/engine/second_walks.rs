@@ -1,0 +1,53 @@
+//! A payment that an approval has set off beside the flow waits for the whole second walk.
+
+use crate::derived_values::IDLE;
+use crate::guarded_results::script;
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+/// Ann's approval has led to `k`, which has set off Zoe's task. Zoe has raised the amount.
+fn raised(behind_ann: &str) -> Family {
+    let process = format!(
+        "start s -> f\nand f -> a, w\nuser a who=ann +guarded=amount -> x\n{behind_ann}\n{}\nend ok outcome=e
+        <intermediateCatchEvent id=\"w\"><conditionalEventDefinition><condition>= ok = true</condition></conditionalEventDefinition></intermediateCatchEvent>
+        flow w -> z\nuser z who=zoe -> pay\njob pay pays=true -> e\nend e outcome=e",
+        script("k", "ok", "true", "ok")
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete a user=ann; complete z user=zoe $amount=900");
+    family
+}
+
+#[test]
+fn it_waits_for_whoever_the_new_value_or_a_refusal_leads_to() {
+    for (condition, word, rules) in
+        [("amount > 500", "approve", "+guarded=amount"), ("decision = \"reject\"", "reject", "")]
+    {
+        let mut family =
+            raised(&format!("xor x -> b [= {condition}], k default\nuser b who=cfo {rules} -> k"));
+        let printed = family.caller(&format!("complete a user=ann decision={word}"));
+        assert!(!printed.contains("offer jobs pay"), "{printed}");
+        says(&family.caller("complete b user=cfo"), "offer jobs pay");
+    }
+}
+
+#[test]
+fn it_stops_if_an_event_cuts_the_guard_off() {
+    let mut family =
+        raised("xor x -> k\nboundary t on=a duration=PT1H -> late\nend late outcome=late");
+    family.caller("wait 3600000");
+    says(&family.state(), "a lacks the approval");
+}
+
+#[test]
+fn a_lower_source_leaves_out_the_guard_of_its_result() {
+    let process = format!(
+        "start s -> k\n{}\nxor x -> g [= total > 150], b default\nuser g who=cfo +guarded=total -> b
+        user b who=bob -> pay\njob pay pays=true -> e\nend e",
+        script("k", "total", "amount * 2", "x")
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete g user=cfo; complete b user=bob $amount=10; complete b user=bob");
+    assert_eq!(family.state(), "pay");
+}
