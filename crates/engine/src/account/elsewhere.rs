@@ -188,7 +188,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     });
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
     nodes.extend(undone(ctx, branch, element));
-    nodes.extend(second_walk(ctx, element));
+    nodes.extend(second_walk(ctx, branch, element));
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
     let counts = |it: &ElementIndex| {
         ctx.model.speaks_for_request(*it) || calls::leads_to_payment(ctx, element)
@@ -305,21 +305,41 @@ fn undone(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<ElementInde
     state.lost_says().filter(is_awaited).map(|it| it.0).collect()
 }
 
-/// The nodes behind an undone say that a payment waits for too, because the second walk may take another way: guards,
-/// and whoever a refusal leads to.
-fn second_walk(ctx: &Ctx<'_>, work: ElementIndex) -> Vec<ElementIndex> {
+/// The nodes behind an undone say that a payment waits for too, if the first walk has set it off by an event. The
+/// second may take another way: to the guard of a new value, or to whoever a refusal leads to.
+fn second_walk(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<ElementIndex> {
     let state = ctx.state();
     if state.lost_says().next().is_none() || !calls::leads_to_payment(ctx, work) {
         return Vec::new();
     }
-    let behind =
-        can_reach(ctx.model.definition(), state.lost_says().map(|it| Point::In(it.0)), None);
+    let mut way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let Some(event) = way.find(|it| is_set_off_by_flow(ctx, it.element)) else { return Vec::new() };
+    let undone = state.lost_says().filter(|it| it.1.1 > event.gave).map(|it| Point::In(it.0));
+    let changed = rests::changed(state, branch, event.gave, 0);
+    let is_refused = state
+        .visits_that_stand()
+        .iter()
+        .any(|it| it.1.gave > event.gave && refusals::is_refused(ctx, it.1));
     let is_awaited = |node: &ElementIndex| {
         is_decision(ctx.element(*node))
             && ctx.model.speaks_for_request(*node)
-            && (choices::is_guard(ctx, *node) || state.account().has_refusal())
+            && (is_refused
+                || changed.iter().any(|it| choices::concerns(ctx, *node, &it.name, false)))
     };
+    let behind = can_reach(ctx.model.definition(), undone, None);
     behind.into_iter().map(Point::element).filter(is_awaited).collect()
+}
+
+/// True for an event that another part of the flow can cause.
+fn is_set_off_by_flow(ctx: &Ctx<'_>, event: ElementIndex) -> bool {
+    let triggers = match &ctx.element(event).kind {
+        ElementKind::BoundaryEvent { catch, .. } | ElementKind::CatchEvent(catch) => {
+            &catch.triggers
+        }
+        ElementKind::StartEvent(start) => &start.triggers,
+        _ => return false,
+    };
+    triggers.iter().any(|it| !matches!(it, Trigger::Timer(_) | Trigger::Link { .. }))
 }
 
 /// The debts of a payment for the guards beside it that were asked about a new value, and that an event has cut off.

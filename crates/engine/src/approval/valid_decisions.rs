@@ -14,6 +14,7 @@ use crate::event::{
     TaskEvent, TokenEvent, UndoneBy,
 };
 use crate::instance::{Instance, ItemState, Transition, WorkItem};
+use crate::key::LocalId;
 use crate::model::Model;
 
 /// Records which decisions the step has undone, and how.
@@ -22,9 +23,28 @@ pub(crate) fn tell(ctx: &mut Ctx<'_>, before: &Instance) {
         return;
     }
     let (was, holds) = (held(ctx.model, before), held(ctx.model, ctx.state()));
-    let (operation, operator) = undoer(ctx.events());
+    let (operation, operator) = match undoer(ctx.events()) {
+        (UndoneBy::Rework | UndoneBy::Cancelled, _) if has_dropped_kept(ctx, before) => {
+            (UndoneBy::Back(BackKind::Return), None)
+        }
+        found => found,
+    };
     let operator = operator.map(str::to_owned);
     tell_changes(ctx, &was, holds, operation, operator);
+}
+
+/// True if the step has ended branches that a return had kept, and no new submit lies in between. Then the engine has
+/// undone a refusal in them, which has to outlast that.
+fn has_dropped_kept(ctx: &Ctx<'_>, before: &Instance) -> bool {
+    let is_kept = |branch: LocalId| {
+        before.branches().contains_key(&branch)
+            && before.branches_around(branch).any(|it| before.is_aside(before.branch(it).region))
+    };
+    let cuts_kept =
+        |it: &Event| matches!(it, Event::Back(BackEvent::PathCut(cut)) if is_kept(cut.branch));
+    before.account().has_refusal()
+        && before.account().cut_at() > ctx.state().account().submitted_at()
+        && ctx.events().iter().any(cuts_kept)
 }
 
 /// The caller of this instance, which is over, went back to before its call: nothing holds that was decided

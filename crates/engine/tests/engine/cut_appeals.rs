@@ -98,3 +98,41 @@ fn an_approver_who_follows_anyway_answers_no_refusal_in_a_call() {
         says(&family.state(), LACKS);
     }
 }
+
+#[test]
+fn an_event_that_happens_again_answers_no_refusal_of_the_first_time() {
+    let audit =
+        "user v users=vic,val +guarded=iban -> x\nxor x -> k [= decision = \"reject\"], pe default
+        user k who=kim -> no\nend no outcome=no rejected\nend pe outcome=e";
+    for event in [
+        format!("boundary n on=t message=audit keep -> v\n{audit}"),
+        format!("sub p event {{\nstart n message=audit keep -> v\n{audit}\n}}"),
+    ] {
+        let process = format!("start s -> t\nuser t who=tom -> pay\n{PAY} outcome=e\n{event}");
+        let mut family = started(&process, IDLE);
+        family.caller("message n name=audit; complete v user=vic decision=reject");
+        let printed =
+            family.caller("message n name=audit; complete v user=val; complete t user=tom");
+        assert!(!printed.contains("offer jobs"), "{printed}");
+        family.caller("complete k user=kim");
+        assert_eq!(family.state(), "rejected no");
+    }
+}
+
+#[test]
+fn a_refusal_outlasts_the_end_of_its_kept_branch() {
+    let process = format!(
+        "start s -> m\nuser m who=max -> f\nor f -> l [= amount > 50], i [= true]\nuser l who=lea -> j
+        user i who=ivo back.outOfParallel=true -> j\nor j -> x
+        xor x -> no [= decisions.l = \"reject\"], pay default\nend no outcome=no rejected\n{PAY} outcome=e"
+    );
+    for (word, wanted) in
+        [("reject", "only a change of amount has left it out"), ("approve", "pay")]
+    {
+        let mut family = started(&process, IDLE);
+        family.caller(&format!("complete m user=max; complete l user=lea decision={word}"));
+        family.caller("return i to=m user=ivo siblings=keep; complete m user=max $amount=5");
+        family.caller("complete i user=ivo");
+        says(&family.state(), wanted);
+    }
+}

@@ -51,3 +51,12 @@ fn a_lower_source_leaves_out_the_guard_of_its_result() {
     family.caller("complete g user=cfo; complete b user=bob $amount=10; complete b user=bob");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_payment_that_the_second_walk_comes_to_itself_waits_for_nobody_beside_it() {
+    let process = "start s -> a\nuser a who=ann +guarded=amount -> b\nuser b who=bob -> f\nand f -> pay, g
+        job pay pays=true -> e\nend e outcome=e\nuser g who=gus +guarded=amount -> t\nend t terminate outcome=e";
+    let mut family = Family::start(process, IDLE);
+    family.caller("complete a user=ann; return b user=bob to=a; complete a user=ann $amount=900");
+    says(&family.caller("complete b user=bob"), "offer jobs pay");
+}
