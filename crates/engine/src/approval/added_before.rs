@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{Approval, ElementIndex, Mode};
 
 use super::vote;
-use crate::account::{self, Point, rests};
+use crate::account::{self, Point, objections, rests};
 use crate::ctx::Ctx;
 use crate::event::{ItemUnit, TaskData, VotePart};
 use crate::instance::{AddedApprover, Task, WorkItem};
@@ -50,8 +50,14 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
                 && rests::of_vote(ctx, branch, node, vote).is_empty()
         };
         let is_done = (it.is_waived && keeps_people) || it.approved_at.is_some_and(is_settled);
+        let has_refused =
+            || objections::unanswered_at(ctx, node).iter().any(|vote| vote.operator == it.person);
         !is_done
-            && (moved.is_some() || it.is_retracted || is_done_again(ctx, node) || is_same_round())
+            && (moved.is_some()
+                || it.is_retracted
+                || is_done_again(ctx, node)
+                || is_same_round()
+                || has_refused())
     };
     let own = state.added_at((branch, node)).filter(stays).map(|it| it.1.clone());
     own.chain(super::earlier_call::added_at(ctx, node)).collect()

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bpmn::{Approval, ElementIndex, Mode};
 
 use super::{added_before, earlier_call, rules_of, vote};
+use crate::account::objections;
 use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::element::repetition;
@@ -147,7 +148,13 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let part = vote::counting_part(rules, task);
     let deciding = task.units.iter().filter(|it| it.part == part).flat_map(|it| &it.items);
     let silent = deciding.map(|it| task.items[it].as_ref()).filter(|it| it.is_pending());
+    let was_returned = |item: &WorkItem| {
+        let lost = objections::unanswered_at(ctx, ctx.state().activities()[&id].element);
+        is_of_one_of(item, &lost.into_iter().map(|it| it.operator).collect())
+    };
     has_lost(vote::silent_vetoes(rules, task).collect(), objects)
+        || (ctx.state().account().has_refusal()
+            && vote::silent_vetoes(rules, task).any(was_returned))
         || has_lost(silent.collect(), holds_back)
         || (matches!(rules.mode, Mode::Vote { .. })
             && !objecting(ctx, id).is_empty()

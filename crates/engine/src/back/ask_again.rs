@@ -204,7 +204,12 @@ fn would_repeat_work(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     };
     ctx.events().iter().any(is_same_move)
         || has_come_round(ctx, to)
-        || (!can_go_straight_on(ctx, entry, to) && !may_repeat(ctx, entry, to) && repeats())
+        || (!may_repeat(ctx, entry, to)
+            && if can_go_straight_on(ctx, entry, to) {
+                pays_again(ctx, entry, to)
+            } else {
+                repeats()
+            })
 }
 
 /// True if the flow has gone back to a visit by itself, and has come here again through calls in which nobody has
@@ -269,8 +274,18 @@ pub(crate) fn repeated_work(ctx: &Ctx<'_>, entry: &Entry) -> Option<String> {
 
 /// True if that work has a payment that nothing would undo.
 pub(crate) fn would_pay_again(ctx: &Ctx<'_>, entry: &Entry) -> bool {
-    let to = target_for(ctx, entry).filter(|it| !goes_straight_on(ctx, entry, *it));
-    to.is_some_and(|it| has_paid(ctx, leave::visits_from(ctx.state(), it.branch, it.index)))
+    target_for(ctx, entry).is_some_and(|to| pays_again(ctx, entry, to))
+}
+
+/// Going straight on jumps over the way in between, but does the open fork, sub-process or call again whole.
+fn pays_again(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
+    let (state, last) = (ctx.state(), ctx.state().branch(to.branch).path.len() - 1);
+    if !goes_straight_on(ctx, entry, to) {
+        return has_paid(ctx, leave::visits_from(state, to.branch, to.index));
+    }
+    let is_job =
+        matches!(state.branch(to.branch).at, Place::Activity(id) if state.job(id).is_some());
+    !is_job && has_paid(ctx, leave::visits_from(state, to.branch, last))
 }
 
 /// True if such a payment has begun at one of these visits, or in its calls.
@@ -284,9 +299,18 @@ fn has_paid(ctx: &Ctx<'_>, spots: Vec<Spot>) -> bool {
         ctx.element(element).extras().pays == Some(true)
             && account::calls::sends_for_good(ctx, element)
             && has_begun(ctx, *spot)
+            && !is_free(ctx, *spot)
     };
     spots.iter().any(pays)
         || calls.any(|it| account::called::inside(ctx, it.0, is_so_inside) == Some(true))
+}
+
+/// True for an open job that no worker has.
+fn is_free(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let branch = ctx.state().branch(spot.branch);
+    let Place::Activity(id) = branch.at else { return false };
+    spot.index + 1 == branch.path.len()
+        && ctx.state().job(id).is_some_and(|it| it.lease.is_none() && it.dispatch.is_none())
 }
 
 fn goes_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {

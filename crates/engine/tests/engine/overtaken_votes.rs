@@ -76,3 +76,36 @@ fn only_an_administrator_removes_a_step_that_has_rejected() {
         .caller("remove-step #5 user=root groups=admin; complete d user=dee; complete a user=ann");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_reject_that_sends_the_request_back_is_answered_by_its_own_person() {
+    for (people, first, second) in [
+        (
+            "who=law,b1,b2 +mode=vote +passAt=2 +veto=law",
+            "",
+            "complete a user=b1; complete a user=b2",
+        ),
+        ("who=cfo", "add a user=cfo who=law at=parallel; ", "complete a user=cfo"),
+    ] {
+        let process = format!(
+            "start s -> m\nuser m who=max -> a\nuser a {people} +onReject=previous -> pay\n{PAY}"
+        );
+        let acts = format!(
+            "complete m user=max; {first}complete a user=law decision=reject; complete m user=max; {second}"
+        );
+        waits_for("law", &process, &acts, "m");
+    }
+}
+
+#[test]
+fn a_value_that_came_with_a_reject_does_not_leave_its_guard_out() {
+    let process = format!(
+        "start s -> m\nuser m who=max -> x\nxor x -> a [= amount > 50], pay default
+        user a who=cfo +guarded=amount +onReject=previous -> pay\n{PAY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete m user=max; complete a user=cfo decision=reject $amount=5");
+    family.caller("complete m user=max");
+    says(&family.state(), "has refused and was left out");
+}

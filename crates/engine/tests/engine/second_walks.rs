@@ -60,3 +60,13 @@ fn a_payment_that_the_second_walk_comes_to_itself_waits_for_nobody_beside_it() {
     family.caller("complete a user=ann; return b user=bob to=a; complete a user=ann $amount=900");
     says(&family.caller("complete b user=bob"), "offer jobs pay");
 }
+
+#[test]
+fn a_star_guards_what_the_initiator_changes_whoever_gave_the_first_value() {
+    let process = "start s -> d\nuser d who.initiator=true -> m\nuser m who=max +guarded=* -> b
+        user b who=bob back.resubmit=straight_back -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(process, IDLE);
+    family.caller("complete d user=ines; complete m user=max; return b user=bob to=d $bonus=2");
+    family.caller("complete d user=ines $bonus=9000");
+    assert_eq!(family.state(), "m");
+}

@@ -7,7 +7,7 @@ use bpmn::{ElementIndex, FlowIndex};
 use expr::Value;
 
 use crate::account::{calls, choices, rests, way, weight};
-use crate::approval::lost_refusals::{is_undone_by_engine, refuses};
+use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -80,12 +80,12 @@ pub(super) fn reasons_since(
     found
 }
 
-/// True if a refusal at a node has brought the present value of a variable, and that has made the engine go back.
+/// True if a refusal at a node has brought the present value of a variable, and the flow has gone back.
 /// It is the very value that was refused.
 fn came_with_refusal(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let vote = ctx.state().writer_of(name).map(|it| it.vote);
     let mut own = ctx.state().decisions().iter().filter(|it| Some(it.revision) == vote);
-    own.any(|it| it.element == node && refuses(it) && is_undone_by_engine(it))
+    own.any(|it| it.element == node && refuses(it) && !is_retracted(it))
 }
 
 /// The `firm` changes that can end the refusal of a node: what it guards, and what the initiator has changed. If it guards

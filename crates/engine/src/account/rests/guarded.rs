@@ -30,12 +30,13 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
         // A local variable of the same name says nothing about that of the process.
         let is_local = ctx.state().variable_in(Instance::ROOT_REGION, name).is_none();
         let changes = ctx.state().account().changes_since(0);
-        let mut changes =
+        let changes =
             changes.filter(|it| is_local || it.holder == Holder::Region(Instance::ROOT_REGION));
-        let first = changes.find_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?)));
-        first.is_none_or(|(it, (_, then))| {
-            then.is_some() || it.writer.as_ref().is_some_and(|it| it.is_submit)
-        })
+        let mut writes = changes
+            .filter_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?)))
+            .peekable();
+        writes.peek().is_none_or(|(_, (_, then))| then.is_some())
+            || writes.any(|it| it.0.writer.as_ref().is_some_and(|it| it.is_submit))
     };
     // What the initiator enters in a task before the node, such as a draft, is her request too.
     let is_of_initiator = || {
