@@ -17,7 +17,7 @@ use super::{
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::element::{compensation, waiting};
-use crate::event::{BranchStopped, DebtKind, TaskOrigin};
+use crate::event::{BackKind, BranchStopped, DebtKind, TaskOrigin};
 use crate::instance::{ActivityState, Instance, Measure, Place, Stage, Visit};
 use crate::key::LocalId;
 use crate::{approval, is_refusal};
@@ -286,7 +286,15 @@ fn reopened(ctx: &Ctx<'_>) -> Vec<ElementIndex> {
 
 /// The nodes that guard something, were asked again, and have not been passed since.
 pub(super) fn asked_again(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
-    ctx.state().account().asked_again().filter(|node| {
+    // An event may have opened the same node once more, and somebody else may have passed it there.
+    let beside = ctx.state().activities().having(Measure::Tasks).filter(|(id, it)| {
+        !ctx.model.is_main(it.element)
+            && ctx
+                .state()
+                .task(**id)
+                .is_some_and(|it| it.origin == TaskOrigin::Back(BackKind::Return))
+    });
+    ctx.state().account().asked_again().chain(beside.map(|it| it.1.element)).filter(|node| {
         !rules_of(ctx, *node).guarded.is_empty()
             || matches!(ctx.element(*node).kind, ElementKind::CallActivity(_))
     })

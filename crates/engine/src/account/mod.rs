@@ -9,6 +9,7 @@
 //! ([`calls`], [`called`]). The [`rules`] of a process or a company are checked at the same places.
 
 mod way;
+mod occurrences;
 pub(crate) mod words;
 pub(crate) mod refusals;
 pub(crate) mod combined;

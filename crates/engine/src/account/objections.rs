@@ -1,9 +1,12 @@
 //! A person's no outlasts the round or call in which it was said. Neither their older approval nor their silence
 //! speaks over it.
 
+use std::collections::BTreeSet;
+
 use bpmn::{ElementIndex, Mode, OnReject};
 
 use super::called::inside;
+use super::{Point, can_reach};
 use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_going_back, is_retracted, objects, refuses};
 use crate::back::rules_of;
@@ -20,8 +23,22 @@ pub(super) fn undoer(vote: &Transition) -> Option<&str> {
 
 /// The refusals at a node that people have undone since the last new submit, also in earlier instances of this call.
 /// Each lasts until its person or the whole node decides again.
-pub(crate) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
+pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
     unanswered(ctx, node, |it| refuses(it) && undoer(it).is_some())
+}
+
+/// The people of those refusals, unless the flow has since got past the node without them.
+pub(crate) fn unanswered_people(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
+    let (mut found, all) = (unanswered_at(ctx, node), ctx.state().decisions());
+    found.retain(|refusal| {
+        let behind = can_reach(ctx.model.definition(), [Point::Out(node)], Some(node));
+        let mut later = all
+            .iter()
+            .filter(|it| it.revision > refusal.revision)
+            .skip_while(|it| it.element != node);
+        !later.any(|it| behind.contains(&Point::In(it.element)))
+    });
+    found.into_iter().map(|it| it.operator).collect()
 }
 
 /// True if a person has to decide a node because of such a refusal, or a word that holds back. The move of an administrator that leads to the

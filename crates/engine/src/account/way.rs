@@ -7,6 +7,7 @@ use bpmn::{
     Throw, Trigger,
 };
 
+use super::occurrences::Occurrence;
 use crate::back::{self, Spot};
 use crate::flow::reach;
 use crate::instance::{Instance, Place, Visit};
@@ -14,7 +15,7 @@ use crate::key::LocalId;
 
 /// The visits on the way to a branch and to those that have joined it, or all that stand.
 /// Of the decisions or calls of one node only the
-/// newest counts, but each run of a repeated activity has its own, and so has an event that was refused.
+/// newest counts, but each run of a repeated activity has its own, and so may each time that an event happens.
 pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<LocalId>) -> Vec<Spot> {
     let mut left_out = BTreeSet::new();
     let first: Vec<LocalId> = match to {
@@ -42,9 +43,9 @@ pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<Loca
     let age = |it: &Visit| (it.gave, it.number);
     let (mut found, mut runs) = (Vec::new(), vec![first]);
     while let Some(mut branches) = runs.pop() {
-        let mut newest: BTreeMap<(ElementIndex, Option<LocalId>), Spot> = BTreeMap::new();
+        let mut newest: BTreeMap<(ElementIndex, Occurrence<'_>), Spot> = BTreeMap::new();
         while let Some(branch) = branches.pop() {
-            let event = refused_event(definition, state, branch);
+            let event = Occurrence::of(definition, state, branch);
             for (index, visit) in state.branch(branch).path.iter().enumerate() {
                 let (spot, repeats) = (Spot { branch, index }, has_runs(branch, visit));
                 if !repeats {
@@ -70,30 +71,6 @@ pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<Loca
         }
     }
     found
-}
-
-/// The branch that an event has started around a branch, if somebody has refused in it, and it still runs or has come
-/// to a rejected end. That the event happens once more is no answer to that.
-fn refused_event(definition: &Definition, state: &Instance, branch: LocalId) -> Option<LocalId> {
-    if !state.account().has_refusal() {
-        return None;
-    }
-    let is_of_event = |id: &LocalId| {
-        let branch = state.branch(*id);
-        branch.beside.is_some()
-            || branch
-                .path
-                .first()
-                .is_some_and(|it| definition.element(it.element).is_event_sub_process())
-    };
-    let event = state.branches_around(branch).find(is_of_event)?;
-    let own = &state.branch(event).path;
-    let inside = state.visits_in(own.iter().filter_map(|it| it.region).collect());
-    let mut visits = own.iter().chain(inside.into_iter().map(|it| it.1));
-    let is_end = |it: &Visit| matches!(&definition.element(it.element).kind, ElementKind::EndEvent(end) if end.rejected);
-    let counts = !state.branch(event).at.is_over() || visits.clone().any(is_end);
-    (counts && visits.any(|it| state.decision_at(it).is_some_and(crate::is_refusal)))
-        .then_some(event)
 }
 
 /// The visits that stand and are newer than one, without those of the runs for other items.

@@ -51,7 +51,7 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
         };
         let is_done = (it.is_waived && keeps_people) || it.approved_at.is_some_and(is_settled);
         let has_refused =
-            || objections::unanswered_at(ctx, node).iter().any(|vote| vote.operator == it.person);
+            || !it.is_waived && objections::unanswered_people(ctx, node).contains(&it.person);
         !is_done
             && (moved.is_some()
                 || it.is_retracted

@@ -149,8 +149,10 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let deciding = task.units.iter().filter(|it| it.part == part).flat_map(|it| &it.items);
     let silent = deciding.map(|it| task.items[it].as_ref()).filter(|it| it.is_pending());
     let was_returned = |item: &WorkItem| {
-        let lost = objections::unanswered_at(ctx, ctx.state().activities()[&id].element);
-        is_of_one_of(item, &lost.into_iter().map(|it| it.operator).collect())
+        is_of_one_of(
+            item,
+            &objections::unanswered_people(ctx, ctx.state().activities()[&id].element),
+        )
     };
     has_lost(vote::silent_vetoes(rules, task).collect(), objects)
         || (ctx.state().account().has_refusal()

@@ -136,3 +136,56 @@ fn a_refusal_outlasts_the_end_of_its_kept_branch() {
         says(&family.state(), wanted);
     }
 }
+
+#[test]
+fn an_escalation_that_reaches_nobody_is_answered_only_by_a_person_who_guards_as_much() {
+    let unheard = "nobody was asked there";
+    for (next, act, wanted) in [
+        ("who=bob +guarded=amount", "complete b user=bob", "pay"),
+        ("who=bob", "complete b user=bob", unheard),
+        ("who.initiator=true +guarded=amount", "complete b user=ines", unheard),
+        ("who=bob +guarded=amount deadline=PT1H/pass", "wait 3600000", unheard),
+    ] {
+        let process = format!(
+            "start s -> a\nuser a who=ann +guarded=amount +words=escalate -> y
+            xor y -> c [= decision = \"escalate\"], b default\nuser c who=ceo +autoSkip==amount<5000 -> b
+            user b {next} -> pay\n{PAY}"
+        );
+        let mut family = started(&process, IDLE);
+        family.caller(&format!("complete a user=ann decision=escalate; {act}"));
+        assert_eq!(family.state() == "pay", wanted == "pay", "{next}");
+        says(&family.state(), wanted);
+    }
+}
+
+/// Law, and then tax, are consulted while Ann decides.
+fn consulted(rules: &str, law: &str) -> Family {
+    let process = format!(
+        "start s -> a\nuser a who=ann -> pay\nboundary q on=a message=consult keep -> x
+        user x users=law,tax {rules} -> xe\nend xe outcome=e\n{PAY} outcome=e"
+    );
+    let mut family = started(&process, IDLE);
+    family.caller(&format!(
+        "message q name=consult; complete x user=law{law}; message q name=consult"
+    ));
+    family
+}
+
+#[test]
+fn whoever_is_consulted_next_does_not_speak_for_the_first() {
+    let mut family = consulted("+guarded=amount", "");
+    says(&family.caller("complete x user=tax $amount=900"), "VOTES_ASKED_AGAIN");
+    assert!(!family.caller("complete a user=ann").contains("offer jobs"));
+    says(&family.caller("complete x user=law"), "offer jobs pay");
+
+    let mut family = consulted("+guarded=amount", "");
+    family.caller("complete x user=law $amount=900");
+    says(&family.caller("complete a user=ann"), "offer jobs pay");
+}
+
+#[test]
+fn nor_do_they_answer_the_reject_of_the_first() {
+    let mut family = consulted("", " decision=reject");
+    family.caller("complete x user=tax; complete a user=ann");
+    says(&family.state(), "the refusal of law at x stands");
+}

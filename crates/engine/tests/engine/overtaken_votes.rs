@@ -109,3 +109,16 @@ fn a_value_that_came_with_a_reject_does_not_leave_its_guard_out() {
     family.caller("complete m user=max");
     says(&family.state(), "has refused and was left out");
 }
+
+#[test]
+fn a_veto_that_was_answered_in_its_place_is_not_awaited_again() {
+    let process = format!(
+        "start s -> m\nuser m who=max -> a\nuser z who=zed -> pay\n{PAY}
+        user a who=law,b1,b2 +mode=vote +passAt=2 +veto=law +guarded=amount +onReject=previous -> z"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete m user=max; complete a user=law decision=reject; complete m user=max");
+    family.caller("transfer a user=law to=x; complete a user=x; complete a user=b1");
+    family.caller("complete z user=zed $amount=5; complete a user=b1; complete a user=b2");
+    assert_eq!(family.state(), "pay");
+}

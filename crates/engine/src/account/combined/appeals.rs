@@ -11,7 +11,8 @@ use super::said::{self, Said};
 use super::unread;
 use crate::account::recount::Retry;
 use crate::account::{
-    Entry, Point, called, calls, can_approve, can_reach, refusals, tokens, way, weight, words,
+    Entry, Point, called, calls, can_approve, can_reach, choices, interrupted, refusals, tokens,
+    way, weight, words,
 };
 use crate::approval::verdict;
 use crate::back::{self, Spot};
@@ -65,12 +66,14 @@ fn lines_that_escalate(ctx: &Ctx<'_>, said: Spot, to: &Visit) -> Option<Spot> {
     };
     let mut later =
         (said.index..state.branch(said.branch).path.len()).map(|index| Spot { index, ..said });
-    // Unlike a refusal, such a word leaves the request to whoever approves next.
+    // Unlike a refusal, such a word leaves the request to whoever approves next, and guards as much.
+    let mut guarded = Vec::from_iter(state.variables().into_keys());
+    guarded.retain(|name| choices::concerns(ctx, visit.element, name, false));
     let is_heard = said::standing(ctx).iter().any(|it| {
         it.gave > to.gave
-            && way::is_decision(ctx.element(it.element))
-            && !is_passed(ctx, it)
+            && interrupted::has_approved(ctx, it)
             && !is_plain(ctx.element(it.element))
+            && guarded.iter().all(|name| choices::concerns(ctx, it.element, name, false))
     });
     let asks = weight::asks_instead(ctx, visit.element, word).contains(&to.element);
     later.find(reads).filter(|_| asks && !is_heard && !people::is_submission(ctx, to.element))
