@@ -25,7 +25,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::event::{Automatic, BackKind, DebtKind, UndoneBy};
-use crate::instance::{Instance, Transition, Visit};
+use crate::instance::{Change, Instance, Transition, Visit};
 use crate::{model, people};
 use reasons::{
     author, author_or_callers, firm_changes, is_firm, is_turned_by, reasons, reasons_since,
@@ -267,14 +267,14 @@ fn opened_at(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> u64 {
     if opening.at <= say.at { opening.at } else { opening.chosen_before }
 }
 
-/// The variables that people have changed between the opening of a node and its undoing.
+/// The variables that people have changed between the opening of a node and its undoing, also if they have the old
+/// values again.
 fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<str>> {
     let (state, opened) = (ctx.state(), opened_at(ctx, node, say));
     let changes = state.account().changes_at(opened).take_while(|it| it.0 < say.undone_at);
-    let written = changes.filter(|it| it.1.is_by_person()).flat_map(|it| &it.1.before);
-    let written = BTreeSet::from_iter(written.map(|it| &it.0));
-    let changed = rests::changed(state, Instance::ROOT_BRANCH, opened, 0).into_iter();
-    changed.filter(|it| !it.is_by_submit && written.contains(&it.name)).map(|it| it.name).collect()
+    let is_loose =
+        |it: &Change| it.is_by_person() && it.writer.as_ref().is_none_or(|it| !it.is_submit);
+    changes.filter(|it| is_loose(it.1)).flat_map(|it| &it.1.before).map(|it| it.0.clone()).collect()
 }
 
 /// The same for the instances that this one replaces, with the changes that people have made in a caller.

@@ -164,8 +164,11 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
         return Vec::new();
     }
     let jobs = state.activities().having(Measure::Jobs).filter(|(id, it)| {
-        let is_work =
-            state.job(**id).is_some_and(|job| job.handler.is_none() && job.continues.is_none());
+        // A worker has read the values of the payment that it holds, and may have paid them.
+        let is_final = pays(ctx.element(it.element)) && calls::sends_for_good(ctx, it.element);
+        let is_work = state.job(**id).is_some_and(|job| {
+            job.handler.is_none() && job.continues.is_none() && !(is_final && job.lease.is_some())
+        });
         is_work && before.job(**id).is_some() && super::goes_out(&ctx.element(it.element).kind)
     });
     jobs.map(|(id, it)| (*id, it.branch, it.element)).chain(open_work::cashiers(ctx)).collect()

@@ -41,6 +41,24 @@ pub(crate) fn unanswered_people(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<S
     found.into_iter().map(|it| it.operator).collect()
 }
 
+/// Those who have refused at the last visit of a node, if lines have led back to it, and not by way of the initiator.
+pub(crate) fn before_line_back(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
+    let state = ctx.state();
+    if !state.account().has_refusal() || state.visits(node) < 2 {
+        return BTreeSet::new();
+    }
+    let visits = state.visits_that_stand().into_iter().map(|it| it.1);
+    let last = visits.filter(|it| it.element == node && it.done.is_some()).max_by_key(|it| it.gave);
+    let hers = state.decisions().iter().rfind(|it| state.initiator() == Some(&it.operator));
+    let since = state.account().submitted_at().max(hers.map_or(0, |it| it.revision));
+    let last = last.filter(|it| it.gave > since && super::refusals::is_refused(ctx, it));
+    last.iter()
+        .flat_map(|it| &it.decided)
+        .filter(|it| refuses(it))
+        .map(|it| it.operator.clone())
+        .collect()
+}
+
 /// True if a person has to decide a node because of such a refusal, or a word that holds back. The move of an administrator that leads to the
 /// node again waives none. With `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn needs_person(ctx: &Ctx<'_>, node: ElementIndex) -> bool {

@@ -1,5 +1,5 @@
-//! A non-interrupting event can happen many times. What is decided behind it replaces an earlier time only if the same
-//! people decide, and no refusal is on its way to a rejected end.
+//! A non-interrupting event can happen many times. What is decided behind it replaces an earlier time, but not the
+//! refusal of another person, nor one that is on its way to a rejected end.
 
 use bpmn::{Definition, ElementKind};
 
@@ -8,39 +8,43 @@ use crate::instance::{Instance, Visit};
 use crate::is_refusal;
 use crate::key::LocalId;
 
-/// Visits of one element replace each other if this is the same.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Occurrence<'s> {
-    /// The people who have first decided behind the event. Nobody in the flow itself.
-    By(&'s [String]),
-    /// The branch that the event has started.
-    Refused(LocalId),
+/// The branch that such an event has started around a branch, if it has such a refusal.
+pub(super) fn refused(
+    definition: &Definition,
+    state: &Instance,
+    branch: LocalId,
+) -> Option<LocalId> {
+    if !state.account().has_refusal() {
+        return None;
+    }
+    let event = state.branches_around(branch).find(|it| is_of_event(definition, state, *it))?;
+    let own = &state.branch(event).path;
+    let inside = state.visits_in(own.iter().filter_map(|it| it.region).collect());
+    let mut visits = own.iter().chain(inside.iter().map(|it| it.1));
+    let refusal = visits.clone().rfind(|it| state.decision_at(it).is_some_and(is_refusal))?;
+    let is_lost = |it: &Visit| {
+        !matches!(definition.element(it.element).kind, ElementKind::SubProcess { .. })
+            && !can_approve(definition, Point::In(it.element), None)
+    };
+    let answers = |(_, it): &(LocalId, &Visit)| {
+        let has_spoken = |person: &String| it.decided.iter().any(|it| it.operator == *person);
+        let mut against =
+            refusal.decided.iter().filter(|it| it.decision.as_deref().is_some_and(is_refusal));
+        it.element == refusal.element
+            && it.gave > refusal.gave
+            && against.all(|it| has_spoken(&it.operator))
+    };
+    (visits.any(is_lost) || !state.visits_that_stand().iter().any(answers)).then_some(event)
 }
 
-impl<'s> Occurrence<'s> {
-    pub(super) fn of(definition: &Definition, state: &'s Instance, branch: LocalId) -> Self {
-        let is_of_event = |id: &LocalId| {
-            let (branch, is_sub) = (state.branch(*id), |it: &Visit| {
-                definition.element(it.element).is_event_sub_process()
-            });
-            branch.beside.is_some() || branch.path.first().is_some_and(is_sub)
-        };
-        let Some(event) = state.branches_around(branch).find(is_of_event) else {
-            return Self::By(&[]);
-        };
-        let own = &state.branch(event).path;
-        let inside = state.visits_in(own.iter().filter_map(|it| it.region).collect());
-        let visits = own.iter().chain(inside.iter().map(|it| it.1));
-        let is_lost = |it: &Visit| {
-            !matches!(definition.element(it.element).kind, ElementKind::SubProcess { .. })
-                && !can_approve(definition, Point::In(it.element), None)
-        };
-        if visits.clone().any(|it| state.decision_at(it).is_some_and(is_refusal))
-            && visits.clone().any(is_lost)
-        {
-            return Self::Refused(event);
-        }
-        let first = visits.filter_map(|it| it.done.as_deref()).min_by_key(|it| it.revision);
-        Self::By(first.map_or(&[], |it| &it.handlers))
-    }
+fn is_of_event(definition: &Definition, state: &Instance, branch: LocalId) -> bool {
+    let starts_beside = |sub: &Visit| {
+        definition.elements.iter().any(|it| {
+            it.parent == Some(sub.element)
+                && matches!(&it.kind, ElementKind::StartEvent(start) if !start.interrupting)
+        })
+    };
+    let (branch, is_sub) =
+        (state.branch(branch), |it: &&Visit| definition.element(it.element).is_event_sub_process());
+    branch.beside.is_some() || branch.path.first().filter(is_sub).is_some_and(starts_beside)
 }

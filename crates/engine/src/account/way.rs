@@ -7,7 +7,7 @@ use bpmn::{
     Throw, Trigger,
 };
 
-use super::occurrences::Occurrence;
+use super::occurrences;
 use crate::back::{self, Spot};
 use crate::flow::reach;
 use crate::instance::{Instance, Place, Visit};
@@ -15,7 +15,7 @@ use crate::key::LocalId;
 
 /// The visits on the way to a branch and to those that have joined it, or all that stand.
 /// Of the decisions or calls of one node only the
-/// newest counts, but each run of a repeated activity has its own, and so may each time that an event happens.
+/// newest counts, but each run of a repeated activity has its own, and so has an event that was refused.
 pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<LocalId>) -> Vec<Spot> {
     let mut left_out = BTreeSet::new();
     let first: Vec<LocalId> = match to {
@@ -43,9 +43,9 @@ pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<Loca
     let age = |it: &Visit| (it.gave, it.number);
     let (mut found, mut runs) = (Vec::new(), vec![first]);
     while let Some(mut branches) = runs.pop() {
-        let mut newest: BTreeMap<(ElementIndex, Occurrence<'_>), Spot> = BTreeMap::new();
+        let mut newest: BTreeMap<(ElementIndex, Option<LocalId>), Spot> = BTreeMap::new();
         while let Some(branch) = branches.pop() {
-            let event = Occurrence::of(definition, state, branch);
+            let event = occurrences::refused(definition, state, branch);
             for (index, visit) in state.branch(branch).path.iter().enumerate() {
                 let (spot, repeats) = (Spot { branch, index }, has_runs(branch, visit));
                 if !repeats {

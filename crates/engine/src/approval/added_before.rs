@@ -50,8 +50,11 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
                 && rests::of_vote(ctx, branch, node, vote).is_empty()
         };
         let is_done = (it.is_waived && keeps_people) || it.approved_at.is_some_and(is_settled);
-        let has_refused =
-            || !it.is_waived && objections::unanswered_people(ctx, node).contains(&it.person);
+        let has_refused = || {
+            !it.is_waived
+                && (objections::unanswered_people(ctx, node).contains(&it.person)
+                    || objections::before_line_back(ctx, node).contains(&it.person))
+        };
         !is_done
             && (moved.is_some()
                 || it.is_retracted

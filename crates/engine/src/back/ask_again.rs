@@ -277,15 +277,11 @@ pub(crate) fn would_pay_again(ctx: &Ctx<'_>, entry: &Entry) -> bool {
     target_for(ctx, entry).is_some_and(|to| pays_again(ctx, entry, to))
 }
 
-/// Going straight on jumps over the way in between, but does the open fork, sub-process or call again whole.
+/// Going straight on jumps over the way in between, but does the open job, fork, sub-process or call again whole.
 fn pays_again(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
-    let (state, last) = (ctx.state(), ctx.state().branch(to.branch).path.len() - 1);
-    if !goes_straight_on(ctx, entry, to) {
-        return has_paid(ctx, leave::visits_from(state, to.branch, to.index));
-    }
-    let is_job =
-        matches!(state.branch(to.branch).at, Place::Activity(id) if state.job(id).is_some());
-    !is_job && has_paid(ctx, leave::visits_from(state, to.branch, last))
+    let last = ctx.state().branch(to.branch).path.len() - 1;
+    let from = if goes_straight_on(ctx, entry, to) { last } else { to.index };
+    has_paid(ctx, leave::visits_from(ctx.state(), to.branch, from))
 }
 
 /// True if such a payment has begun at one of these visits, or in its calls.

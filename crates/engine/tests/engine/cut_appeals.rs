@@ -158,34 +158,36 @@ fn an_escalation_that_reaches_nobody_is_answered_only_by_a_person_who_guards_as_
     }
 }
 
-/// Law, and then tax, are consulted while Ann decides.
-fn consulted(rules: &str, law: &str) -> Family {
+/// Law is consulted while Ann decides.
+fn consulted(rules: &str, acts: &str) -> Family {
     let process = format!(
         "start s -> a\nuser a who=ann -> pay\nboundary q on=a message=consult keep -> x
         user x users=law,tax {rules} -> xe\nend xe outcome=e\n{PAY} outcome=e"
     );
     let mut family = started(&process, IDLE);
-    family.caller(&format!(
-        "message q name=consult; complete x user=law{law}; message q name=consult"
-    ));
+    family.caller(&format!("message q name=consult; {acts}"));
     family
 }
 
 #[test]
-fn whoever_is_consulted_next_does_not_speak_for_the_first() {
-    let mut family = consulted("+guarded=amount", "");
-    says(&family.caller("complete x user=tax $amount=900"), "VOTES_ASKED_AGAIN");
-    assert!(!family.caller("complete a user=ann").contains("offer jobs"));
-    says(&family.caller("complete x user=law"), "offer jobs pay");
-
-    let mut family = consulted("+guarded=amount", "");
-    family.caller("complete x user=law $amount=900");
-    says(&family.caller("complete a user=ann"), "offer jobs pay");
+fn whoever_is_consulted_next_answers_no_reject_of_the_first() {
+    for (next, wanted) in [("tax", "the refusal of law at x stands"), ("law", "pay")] {
+        let mut family = consulted("", "complete x user=law decision=reject");
+        family.caller(&format!(
+            "message q name=consult; complete x user={next}; complete a user=ann"
+        ));
+        assert_eq!(family.state() == "pay", wanted == "pay");
+        says(&family.state(), wanted);
+    }
 }
 
 #[test]
-fn nor_do_they_answer_the_reject_of_the_first() {
-    let mut family = consulted("", " decision=reject");
-    family.caller("complete x user=tax; complete a user=ann");
-    says(&family.state(), "the refusal of law at x stands");
+fn a_payment_waits_for_the_first_if_they_are_asked_again() {
+    let mut family = consulted("+guarded=amount", "complete x user=law; set $amount=900");
+    let first = *family.members[0].instance.activities().keys().next_back().unwrap();
+    family.caller("message q name=consult");
+    let second = *family.members[0].instance.activities().keys().next_back().unwrap();
+    family.caller(&format!("complete #{} user=tax", second.0 + 1));
+    assert!(!family.caller("complete a user=ann").contains("offer jobs"));
+    says(&family.caller(&format!("complete #{} user=law", first.0 + 1)), "offer jobs pay");
 }

@@ -122,3 +122,20 @@ fn a_veto_that_was_answered_in_its_place_is_not_awaited_again() {
     family.caller("complete z user=zed $amount=5; complete a user=b1; complete a user=b2");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_drawn_line_back_drops_no_reject_of_an_added_approver_and_dedupe_passes_none() {
+    for (people, first, second) in [
+        ("who=cfo", "add a user=cfo who=law at=parallel; ", "complete a user=cfo"),
+        ("who=law,max +dedupe=adjacent", "", ""),
+    ] {
+        let process = format!(
+            "start s -> d\nuser d who=dee -> a\nuser a {people} -> x\nuser m who=max -> a
+            xor x -> m [= decision = \"reject\"], pay default\n{PAY}"
+        );
+        let acts = format!(
+            "complete d user=dee; {first}complete a user=law decision=reject; complete m user=max; {second}"
+        );
+        waits_for("law", &process, &acts, "m");
+    }
+}

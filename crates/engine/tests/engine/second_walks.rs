@@ -70,3 +70,16 @@ fn a_star_guards_what_the_initiator_changes_whoever_gave_the_first_value() {
     family.caller("complete d user=ines $bonus=9000");
     assert_eq!(family.state(), "m");
 }
+
+#[test]
+fn a_flag_that_is_switched_off_and_on_again_spares_no_guard() {
+    let process =
+        "start s -> a\nuser a who=ann +guarded=amount -> x\nxor x -> b [= foreign], t default
+        user b who=bob +guarded=iban -> t\nuser t who=tom -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete a user=ann $foreign=true $iban=1; complete b user=bob");
+    family.caller("complete t user=tom $foreign=false $iban=2 $amount=101; complete a user=ann");
+    family.caller("complete t user=tom $foreign=true");
+    says(&family.state(), "only a change of foreign has left it out");
+}

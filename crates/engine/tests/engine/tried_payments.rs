@@ -97,3 +97,17 @@ fn the_change_of_a_worker_repeats_no_payment_in_the_open_fork() {
         assert_eq!(family.state(), wanted);
     }
 }
+
+#[test]
+fn a_change_waits_for_the_answer_of_the_worker_that_holds_the_payment() {
+    let process =
+        "start s -> a\nuser a who=max +guarded=amount -> pay\njob pay pays=true -> e\nend e outcome=e
+        sub amend event {\nstart n message=amend keep -> ne\nend ne outcome=e\n}";
+    for (answer, wanted) in [("complete-job pay", "completed e"), ("fail-job pay", "pay")] {
+        let mut family = Family::start(process, IDLE);
+        family.caller("complete a user=max; activate pay; message n name=amend $amount=120");
+        says(&family.caller(answer), "VOTES_ASKED_AGAIN");
+        family.caller("complete a user=max");
+        assert_eq!(family.state(), wanted);
+    }
+}

@@ -67,14 +67,19 @@ fn lines_that_escalate(ctx: &Ctx<'_>, said: Spot, to: &Visit) -> Option<Spot> {
     let mut later =
         (said.index..state.branch(said.branch).path.len()).map(|index| Spot { index, ..said });
     // Unlike a refusal, such a word leaves the request to whoever approves next, and guards as much.
-    let mut guarded = Vec::from_iter(state.variables().into_keys());
-    guarded.retain(|name| choices::concerns(ctx, visit.element, name, false));
-    let is_heard = said::standing(ctx).iter().any(|it| {
+    let mut approvers = said::standing(ctx);
+    approvers.retain(|it| {
         it.gave > to.gave
             && interrupted::has_approved(ctx, it)
             && !is_plain(ctx.element(it.element))
-            && guarded.iter().all(|name| choices::concerns(ctx, it.element, name, false))
     });
+    let is_covered = |name: &str| {
+        let made = ctx.model.made_of(name);
+        let guards = |at| made.iter().any(|it| choices::concerns(ctx, at, it, false));
+        !choices::concerns(ctx, visit.element, name, false)
+            || approvers.iter().any(|it| guards(it.element))
+    };
+    let is_heard = !approvers.is_empty() && state.variables().keys().all(|it| is_covered(it));
     let asks = weight::asks_instead(ctx, visit.element, word).contains(&to.element);
     later.find(reads).filter(|_| asks && !is_heard && !people::is_submission(ctx, to.element))
 }
