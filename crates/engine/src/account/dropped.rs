@@ -267,14 +267,18 @@ fn opened_at(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> u64 {
     if opening.at <= say.at { opening.at } else { opening.chosen_before }
 }
 
-/// The variables that people have changed between the opening of a node and its undoing, also if they have the old
-/// values again.
+/// The variables that people have changed between the opening of a node and its undoing, also if they have set them
+/// back since.
 fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<str>> {
     let (state, opened) = (ctx.state(), opened_at(ctx, node, say));
     let changes = state.account().changes_at(opened).take_while(|it| it.0 < say.undone_at);
     let is_loose =
         |it: &Change| it.is_by_person() && it.writer.as_ref().is_none_or(|it| !it.is_submit);
-    changes.filter(|it| is_loose(it.1)).flat_map(|it| &it.1.before).map(|it| it.0.clone()).collect()
+    let written = changes.filter(|it| is_loose(it.1)).flat_map(|it| &it.1.before);
+    let written = BTreeSet::from_iter(written.map(|it| &it.0));
+    let since = |at| rests::changed(state, Instance::ROOT_BRANCH, at, 0);
+    let changed = since(opened).into_iter().chain(since(say.undone_at));
+    changed.filter(|it| !it.is_by_submit && written.contains(&it.name)).map(|it| it.name).collect()
 }
 
 /// The same for the instances that this one replaces, with the changes that people have made in a caller.

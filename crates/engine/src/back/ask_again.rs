@@ -23,7 +23,7 @@ use crate::event::{
     Readmission, StraightBackPlanned, WentBack,
 };
 use crate::flow::{join, merge, route};
-use crate::instance::{ActivityState, Instance, Measure, Place};
+use crate::instance::{ActivityState, EffectState, Instance, Measure, Place};
 use crate::key::{Key, LocalId};
 use crate::rejection::Rejection;
 
@@ -290,12 +290,16 @@ fn has_paid(ctx: &Ctx<'_>, spots: Vec<Spot>) -> bool {
         has_paid(there, account::current(there.model.definition(), there.state(), None))
     };
     let mut calls = account::called::instances(ctx).into_iter().filter(|it| spots.contains(&it.1));
+    let is_answered = |spot: &Spot| {
+        let visit = spot.visit(ctx.state());
+        let record = ctx.state().effects().get((visit.element, visit.number));
+        record.is_some_and(|it| it.state == EffectState::Done) && !was_declined(ctx, *spot)
+    };
     let pays = |spot: &Spot| {
         let element = spot.visit(ctx.state()).element;
         ctx.element(element).extras().pays == Some(true)
             && account::calls::sends_for_good(ctx, element)
-            && has_begun(ctx, *spot)
-            && !is_free(ctx, *spot)
+            && (is_answered(spot) || (has_begun(ctx, *spot) && !is_free(ctx, *spot)))
     };
     spots.iter().any(pays)
         || calls.any(|it| account::called::inside(ctx, it.0, is_so_inside) == Some(true))

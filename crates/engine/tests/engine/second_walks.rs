@@ -83,3 +83,15 @@ fn a_flag_that_is_switched_off_and_on_again_spares_no_guard() {
     family.caller("complete t user=tom $foreign=true");
     says(&family.state(), "only a change of foreign has left it out");
 }
+
+#[test]
+fn a_flag_that_was_set_back_before_the_second_walk_stops_nothing() {
+    let process = "start s -> a\nuser a who=ann +guarded=amount -> x
+        xor x -> b [= amount > 50 or urgent], t default\nuser b who=bob +guarded=amount -> t
+        user t who=tom -> u\nuser u who=uma -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(process, IDLE);
+    family.caller("complete a user=ann $urgent=false; complete b user=bob");
+    family.caller("complete t user=tom $urgent=true; complete u user=uma $urgent=false $amount=10");
+    family.caller("complete a user=ann; complete t user=tom; complete u user=uma");
+    assert_eq!(family.state(), "pay");
+}

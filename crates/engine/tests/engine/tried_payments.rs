@@ -90,9 +90,13 @@ fn no_resolve_repeats_the_payment_of_a_call() {
 fn the_change_of_a_worker_repeats_no_payment_in_the_open_fork() {
     let process = "start s -> a\nuser a who=max +guarded=amount -> f\nand f -> pay, erp
         job pay pays=true -> j\njob erp -> j\nand j -> e\nend e";
-    for (acts, wanted) in [("complete-job pay; ", "completed e"), ("", "pay, erp")] {
+    for (acts, wanted) in [
+        ("complete-job pay; complete-job erp $amount=6", "completed e"),
+        ("activate pay; complete-job erp $amount=6; complete-job pay", "completed e"),
+        ("complete-job erp $amount=6", "pay, erp"),
+    ] {
         let mut family = Family::start(process, IDLE);
-        family.caller(&format!("complete a user=max; {acts}complete-job erp $amount=6"));
+        family.caller(&format!("complete a user=max; {acts}"));
         family.caller("complete a user=max");
         assert_eq!(family.state(), wanted);
     }
