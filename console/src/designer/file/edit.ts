@@ -1,5 +1,7 @@
 // The edits of a process. Each gives the new text of the file, or throws an error whose message is for people.
 // No edit touches a character that it need not touch.
+// The BPMN text is edited in place: a JSON model could not open other tools' files, and XML serializers rewrite the
+// whole file.
 
 import { usualRule } from '../../start/number';
 import { t } from '../../words';

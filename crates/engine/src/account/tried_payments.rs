@@ -8,7 +8,7 @@ use crate::event::{IncidentCode, IncidentResolved, JobFailed, JobRetried};
 use crate::instance::{Instance, Measure};
 use crate::key::LocalId;
 
-const WAITS: &str = "the payment is tried again once the other branches have settled a refusal, or have asked again";
+const WAITS: &str = "the payment waits while another branch settles a refusal or asks again, and then goes on by itself";
 
 /// Stops those that are to be tried again, and lets those go on that need not wait any more.
 pub(super) fn check(ctx: &mut Ctx<'_>) {
@@ -43,9 +43,9 @@ fn check_one(ctx: &mut Ctx<'_>, id: LocalId) {
         false => last_check::message(ctx, &last_check::missing_at(ctx, branch, element)),
     };
     match (stop, reason) {
-        (None, Some(message)) => {
+        (None, Some(told)) => {
             let (retry_at, variables) = (ctx.now, Variables::new());
-            let told = message.clone();
+            let message = ctx.state().job(id).and_then(|it| it.error.clone()).unwrap_or_default();
             ctx.emit(JobFailed { job: id, attempts_left: 0, retry_at, message, variables });
             ctx.raise(Some(id), branch, element, IncidentCode::NotEarned, told);
         }

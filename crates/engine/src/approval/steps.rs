@@ -155,10 +155,8 @@ pub(crate) fn remove_step(
         return Err(refused(operator, "has not inserted the step, and is not an administrator"));
     }
     if ctx.state().account().has_step_refused(step) && !is_admin(ctx, operator) {
-        return Err(refused(
-            operator,
-            "can't remove a step that has rejected; only an administrator can",
-        ));
+        let reason = "it has rejected, so only an administrator removes it".to_owned();
+        return Err(Rejection::OperationNotPossible { operation: "remove_step", reason });
     }
     if is_taken(ctx.state(), step) {
         return Err(Rejection::OperationNotPossible {

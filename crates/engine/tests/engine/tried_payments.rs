@@ -25,7 +25,7 @@ fn a_payment_is_tried_again_only_once_a_refusal_is_settled() {
         let mut family = beside_bob("user r who.initiator=true -> b");
         family.caller(&format!("{failure}; {REJECTS}; wait 6000"));
         let again = family.caller(&format!("resolve #{}", family.incident()));
-        says(&again, "NOT_EARNED: the payment is tried again once");
+        says(&again, "NOT_EARNED: the payment waits while");
         says(&family.caller("activate pay"), "JOB_NOT_AVAILABLE");
         family.caller("complete r user=ines; complete b user=bob");
         says(&family.caller("activate pay"), "attempt 2");
