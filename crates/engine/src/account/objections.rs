@@ -27,9 +27,13 @@ pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition
     unanswered(ctx, node, |it| refuses(it) && undoer(it).is_some())
 }
 
-/// The people of those refusals, unless the flow has since got past the node without them.
+/// The people of those refusals, unless the flow has since got past the node without them. With
+/// `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn unanswered_people(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
     let (mut found, all) = (unanswered_at(ctx, node), ctx.state().decisions());
+    if rules_of(ctx, node).on_reject == OnReject::Line {
+        return BTreeSet::new();
+    }
     found.retain(|refusal| {
         let behind = can_reach(ctx.model.definition(), [Point::Out(node)], Some(node));
         let mut later = all
