@@ -139,3 +139,15 @@ fn a_drawn_line_back_drops_no_reject_of_an_added_approver_and_dedupe_passes_none
         waits_for("law", &process, &acts, "m");
     }
 }
+
+#[test]
+fn a_reject_that_only_lines_read_keeps_no_added_approver() {
+    let process = format!(
+        "start s -> m\nuser m who=max -> a\nuser a who=cfo +onReject=line -> z\nuser z who=zed -> pay\n{PAY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete m user=max; add a user=cfo who=law at=parallel");
+    family.caller("complete a user=law decision=reject; return z user=zed to=m");
+    family.caller("complete m user=max; complete a user=cfo");
+    assert_eq!(family.state(), "z");
+}
