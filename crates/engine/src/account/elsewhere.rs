@@ -340,13 +340,7 @@ fn second_walk(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<Elemen
 
 /// True for an event that another part of the flow can cause.
 fn is_set_off_by_flow(ctx: &Ctx<'_>, event: ElementIndex) -> bool {
-    let triggers = match &ctx.element(event).kind {
-        ElementKind::BoundaryEvent { catch, .. } | ElementKind::CatchEvent(catch) => {
-            &catch.triggers
-        }
-        ElementKind::StartEvent(start) => &start.triggers,
-        _ => return false,
-    };
+    let triggers = crate::flow::signal::triggers(&ctx.element(event).kind);
     triggers.iter().any(|it| !matches!(it, Trigger::Timer(_) | Trigger::Link { .. }))
 }
 
@@ -359,14 +353,14 @@ pub(super) fn cut_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Entry> {
     let own = way::current(definition, state, Some(branch));
     let is_owed = |spot: &Spot| {
         let visit = spot.visit(state);
-        let since = way::since(definition, state, visit);
+        let since = || way::since(definition, state, visit);
         state.lost_say_at(visit.element).is_some()
             && visit.done.is_none()
             && interrupted::event_behind(ctx, *spot).is_some()
             && !own.contains(spot)
             && !state.is_of_another_run(spot.branch, branch)
             && !waivers::covers(ctx, DebtKind::Decision, visit.gave)
-            && interrupted::misses_change(ctx, visit.element, &since)
+            && interrupted::misses_change(ctx, visit.element, &since())
     };
     let all = way::current(definition, state, None).into_iter().filter(is_owed);
     all.map(|it| Entry::new(DebtKind::Decision, state, it, it.visit(state).gave)).collect()

@@ -31,11 +31,11 @@ pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition
 /// `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn unanswered_people(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
     let (mut found, all) = (unanswered_at(ctx, node), ctx.state().decisions());
-    if rules_of(ctx, node).on_reject == OnReject::Line {
+    if found.is_empty() || rules_of(ctx, node).on_reject == OnReject::Line {
         return BTreeSet::new();
     }
+    let behind = can_reach(ctx.model.definition(), [Point::Out(node)], Some(node));
     found.retain(|refusal| {
-        let behind = can_reach(ctx.model.definition(), [Point::Out(node)], Some(node));
         let mut later = all
             .iter()
             .filter(|it| it.revision > refusal.revision)

@@ -48,7 +48,7 @@ pub(super) fn approved_beside(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
         });
         let mut found = Vec::new();
         for (call, child) in others {
-            for (name, value) in called::inside(ctx, child, with_values).into_iter().flatten() {
+            for (name, value) in called::inside(ctx, child, approved_values).into_iter().flatten() {
                 let outer = calls::outer_name(caller.model, call, &name).into_iter();
                 let outer = outer.filter(|it| there.variable(own.branch, it).is_some());
                 let mut names = outer.flat_map(|it| calls::handed(caller.model, own.element, it));
@@ -75,7 +75,7 @@ fn is_computed(ctx: &Ctx<'_>, name: &str) -> bool {
 }
 
 /// What the guards of an instance have approved, without its own results.
-fn with_values(ctx: &Ctx<'_>) -> Vec<(String, Value)> {
+fn approved_values(ctx: &Ctx<'_>) -> Vec<(String, Value)> {
     let value = |name: &str| ctx.state().variable(Instance::ROOT_BRANCH, name).cloned();
     let names = calls::approved(ctx, None, false).into_iter().filter(|it| !is_computed(ctx, it));
     names.filter_map(|it| Some((value(&it)?, it))).map(|it| (it.1, it.0)).collect()

@@ -413,6 +413,11 @@ pub(super) fn is_plain_task(element: &bpmn::Element) -> bool {
     matches!(&element.kind, ElementKind::UserTask(it) if it.approval.is_none())
 }
 
+/// True for a task that the file does not mark as one at which people approve, not even by a verdict.
+pub(super) fn is_unmarked(element: &bpmn::Element) -> bool {
+    is_plain_task(element) && crate::approval::verdict::name(element).is_none()
+}
+
 /// True for an element whose work goes out, or at which a person pays.
 pub(crate) fn has_effect(element: &bpmn::Element) -> bool {
     goes_out(&element.kind) || pays(element)

@@ -281,13 +281,13 @@ pub(crate) fn would_pay_again(ctx: &Ctx<'_>, entry: &Entry) -> bool {
 fn pays_again(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     let last = ctx.state().branch(to.branch).path.len() - 1;
     let from = if goes_straight_on(ctx, entry, to) { last } else { to.index };
-    has_paid(ctx, leave::visits_from(ctx.state(), to.branch, from))
+    has_payment(ctx, leave::visits_from(ctx.state(), to.branch, from))
 }
 
 /// True if such a payment has begun at one of these visits, or in its calls.
-fn has_paid(ctx: &Ctx<'_>, spots: Vec<Spot>) -> bool {
+fn has_payment(ctx: &Ctx<'_>, spots: Vec<Spot>) -> bool {
     let is_so_inside = |there: &Ctx<'_>| {
-        has_paid(there, account::current(there.model.definition(), there.state(), None))
+        has_payment(there, account::current(there.model.definition(), there.state(), None))
     };
     let mut calls = account::called::instances(ctx).into_iter().filter(|it| spots.contains(&it.1));
     let is_answered = |spot: &Spot| {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{Element, ElementIndex, ElementKind, FlowIndex};
+use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
 use super::answers::is_goal;
 use super::inputs::spots_before;
@@ -14,7 +14,6 @@ use crate::account::{
     Entry, Point, called, calls, can_approve, can_reach, choices, interrupted, refusals, tokens,
     way, weight, words,
 };
-use crate::approval::verdict;
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::event::Automatic;
@@ -71,7 +70,7 @@ fn lines_that_escalate(ctx: &Ctx<'_>, said: Spot, to: &Visit) -> Option<Spot> {
     approvers.retain(|it| {
         it.gave > to.gave
             && interrupted::has_approved(ctx, it)
-            && !is_plain(ctx.element(it.element))
+            && !way::is_unmarked(ctx.element(it.element))
     });
     let is_covered = |name: &str| {
         let made = ctx.model.made_of(name);
@@ -111,11 +110,6 @@ fn is_passed_by_deadline(ctx: &Ctx<'_>, visit: &Visit) -> bool {
         && ctx.state().decision_at(visit).is_none_or(words::is_yes)
 }
 
-/// True for a task that the file does not mark as one at which people approve.
-fn is_plain(element: &Element) -> bool {
-    way::is_plain_task(element) && verdict::name(element).is_none()
-}
-
 /// True if the lines that have read a refusal have led to a passed task, and to nobody who decides in its place.
 fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool {
     let (state, definition) = (ctx.state(), ctx.model.definition());
@@ -146,7 +140,7 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
         appeals.contains(&it.element)
             && !(is_passed(ctx, it) || is_passed_by_deadline(ctx, it))
             && !people::is_submission(ctx, it.element)
-            && (it.gave > passed.gave || has_word || !is_plain(ctx.element(it.element)))
+            && (it.gave > passed.gave || has_word || !way::is_unmarked(ctx.element(it.element)))
     };
     let is_for_want_of_people = passed
         .done
@@ -163,7 +157,7 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
             is_goal(ctx, it)
                 && ordinary.contains(&it.element)
                 && !may_refuse(it.element)
-                && !is_plain(ctx.element(passed.element))
+                && !way::is_unmarked(ctx.element(passed.element))
         }
     };
     // A line back to an earlier task begins a round, which owes what any round does.

@@ -5,7 +5,6 @@ use bpmn::{ElementIndex, ElementKind, Throw};
 
 use super::{Interrupted, WHOLE, has_approved, is_event, is_overruled, means_approval, throws_of};
 use crate::account::{Entry, Point, called, choices, refusals, waivers, way};
-use crate::approval::verdict;
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
@@ -56,10 +55,7 @@ pub(super) fn is_at(ctx: &Ctx<'_>, it: &Interrupted<'_>, node: ElementIndex) -> 
 fn asks(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let source = ctx.element(node);
     let approves = match source.kind {
-        ElementKind::UserTask(_) => {
-            (!way::is_plain_task(source) || verdict::name(source).is_some())
-                && !people::is_submission(ctx, node)
-        }
+        ElementKind::UserTask(_) => !way::is_unmarked(source) && !people::is_submission(ctx, node),
         _ => way::is_decision(source),
     };
     approves && !way::pays(source)
