@@ -88,6 +88,16 @@ pub(crate) fn mend(
         let reason = "no skip passes a rule; ask the missing person, or have it waived".to_owned();
         return Err(Rejection::OperationNotPossible { operation: "skip", reason });
     }
+    let is_job = incident.activity.is_some_and(|it| ctx.state().job(it).is_some());
+    if mending.skips
+        && incident.code == IncidentCode::NotEarned
+        && is_job
+        && missing(ctx, &incident).is_empty()
+    {
+        let reason =
+            "the payment only waits for another branch, so there is nothing to waive".to_owned();
+        return Err(Rejection::OperationNotPossible { operation: "skip", reason });
+    }
     let (by, reason) = (operator.user.clone(), reason.map(str::to_owned));
     ctx.emit(IncidentMended { incident: id, by, reason, skips: mending.skips });
     if !mending.skips {

@@ -115,3 +115,11 @@ fn a_change_waits_for_the_answer_of_the_worker_that_holds_the_payment() {
         assert_eq!(family.state(), wanted);
     }
 }
+
+#[test]
+fn the_skip_of_a_payment_that_only_waits_is_refused() {
+    let mut family = beside_bob("user r who.initiator=true -> b");
+    family.caller(&format!("fail-job pay; {REJECTS}"));
+    let skip = format!("mend #{} skip user=root groups=admin", family.incident());
+    says(&family.caller(&skip), "nothing to waive");
+}
