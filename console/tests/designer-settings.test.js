@@ -27,6 +27,7 @@ const modules = [
   'settings/steps',
   'settings/dmn',
   'findings/advice',
+  'findings/engine-advice',
   '../api/known',
 ];
 const stdin = {
@@ -173,12 +174,18 @@ test('a rejection that takes another way is never lost, also in branches that ru
     ['rejected', 'signed'],
   );
 
-  const adviceOf = xml => designer.adviceFor(read(xml)).find(it => it.card === 'law');
-  assert.equal(adviceOf(xml), undefined);
-  assert.match(adviceOf(designer.move(read(xml), 'seal', { after: 'law' })).words, /“Apply the seal” is still done/);
+  const checkOf = content =>
+    server.post('/v1/trials/check', { resources: resources.with(0, { name: 'purchase.bpmn', content }) });
+  const adviceOf = async xml =>
+    designer.adviceInWords(read(xml), (await checkOf(xml)).advice).find(it => it.card === 'law');
+  const isRead = async xml => (await checkOf(xml)).people.find(it => it.node === 'law').is_reject_read;
+  assert.deepEqual([await isRead(PURCHASE), await isRead(xml), await adviceOf(xml)], [false, true, undefined]);
+  const sealed = await adviceOf(designer.move(read(xml), 'seal', { after: 'law' }));
+  assert.match(sealed.words, /“Apply the seal” is still done/);
   xml = designer.remove(read(xml), read(xml).steps[2].id);
-  assert.match(adviceOf(xml).words, /as if it were approved/);
-  assert.equal(adviceOf(adviceOf(xml).repair.make(read(xml))), undefined);
+  const unread = await adviceOf(xml);
+  assert.match(unread.words, /as if it were approved/);
+  assert.equal(await adviceOf(unread.repair.make(read(xml))), undefined);
 });
 
 test('a new fork is called after its kind, also when that changes', () => {

@@ -92,7 +92,7 @@ export interface Sentence {
 export function sentencesOf(of: Card | Process, process: Process, files?: Sheet['files']): Sentence[] {
   const topics = new Map<string, Sentence>();
   for (const line of sectionsOf(new Sheet(of, process, undefined, files)).flatMap(it => it.lines)) {
-    const words = line && spoken(line.says);
+    const words = line && (line.told ?? spoken(line.says));
     if (!line || !words) continue;
     const before = topics.get(line.topic);
     const isUsual = Boolean(line.isUsual) && (before?.isUsual ?? true);

@@ -1,12 +1,10 @@
 // Advice about a draft that the engine accepts, but that is unlikely to do what its author means.
 
 import { joined, t } from '../../words';
-import { titleOf } from '../board';
-import { forksAround, isParallel, within, type Branch, type Card, type Process } from '../file/cards';
+import { type Branch, type Card, type Process } from '../file/cards';
 import { change, remove } from '../file/edit';
 import { TIME } from '../file/events';
 import { fieldsOf, FORM, isOn, rightOf, withColumns, type Field } from '../form/fields';
-import { untilDecisionRead } from '../settings/back';
 import { ruleIn } from '../settings/names';
 import { APPROVAL, listOf } from '../settings/sheet';
 import { readTime } from '../settings/time';
@@ -37,9 +35,7 @@ export function adviceFor(process: Process): Finding[] {
       : conditions(process, fork, fieldsOf(process).length && (open < 0 || at < open) ? known : null)),
   ];
   const found = cards.flatMap((it, at) =>
-    it.branches.length
-      ? ofFork(it, at)
-      : [...lostRejection(process, it), ...passesEmpty(it), ...waitsForNothing(process, it)],
+    it.branches.length ? ofFork(it, at) : [...passesEmpty(it), ...waitsForNothing(process, it)],
   );
   found.push(...placeholders(process));
   if (cards.every(it => it.kind === 'start' || it.kind === 'end'))
@@ -48,25 +44,6 @@ export function adviceFor(process: Process): Finding[] {
       words: t('Nobody decides yet. Add a step with “+”.', '还没有审批环节。点“+”添加一步。'),
     });
   return found;
-}
-
-/** A rejection that takes another way goes on like an approval until a condition asks for it. */
-function lostRejection(process: Process, card: Card): Finding[] {
-  if (ruleIn(card, APPROVAL)?.attributes.onReject !== 'line') return [];
-  const between = untilDecisionRead(process, card);
-  const branch = forksAround(process, card.id).find(it => isParallel(it.fork))?.branch;
-  const next = between?.find(it => !it.branches.length && within(branch?.steps ?? []).includes(it));
-  if (between && !next) return [];
-  const name = next && quoted(titleOf(next));
-  const words = name
-    ? t(`After a rejection, ${name} is still done, as if it were approved.`, `拒绝后仍会像同意一样进行${name}。`)
-    : t(
-        'No condition after it asks for the decision, so a rejected request continues as if it were approved.',
-        '后面没有条件读取审批结果，拒绝后流程会像同意一样继续。',
-      );
-  const make = (now: Process) =>
-    change(now, card.id, it => void (ruleIn(it, APPROVAL)!.attributes.onReject = 'finish'));
-  return [{ card: card.id, isError: false, words, repair: { words: t('End on rejection', '拒绝即结束'), make } }];
 }
 
 function passesEmpty(card: Card): Finding[] {

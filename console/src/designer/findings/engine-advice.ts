@@ -1,4 +1,4 @@
-// Says the advice of the engine's check in words: about the people of today, and about branches that get no turn.
+// Says the advice of the engine's check in words: about the people of today, rejections, and branches.
 
 import type { Schema } from '../../api/client';
 import { nameOf } from '../../api/known';
@@ -9,7 +9,7 @@ import { change, moveBranch, removeBranch } from '../file/edit';
 import { ruleIn } from '../settings/names';
 import { APPROVAL, listOf } from '../settings/sheet';
 import { inOrder } from '../settings/who';
-import { branchOf, quoted, takeAll, type Finding } from './finding';
+import { branchOf, quoted, stepName, takeAll, type Finding } from './finding';
 
 type Advice = Schema['Finding'];
 type Said = Omit<Finding, 'card' | 'isError'> | undefined;
@@ -85,6 +85,22 @@ function withoutLeader({ element, people, count, needed, detail }: Advice, proce
   return { words: words + (WITHOUT_LEADER[fallback] ?? ''), isAboutPeople: true, isRemark: fallback !== 'pass' };
 }
 
+function rejectGoesOn({ element, elements: [work] }: Advice, process: Process): Said {
+  const name = work && quoted(stepName(process, work));
+  const words = name
+    ? t(`After a rejection, ${name} is still done, as if it were approved.`, `拒绝后仍会像同意一样进行${name}。`)
+    : t(
+        'No condition after it asks for the decision, so a rejected request continues as if it were approved.',
+        '后面没有条件读取审批结果，拒绝后流程会像同意一样继续。',
+      );
+  const make = (now: Process) =>
+    change(now, element!, it => void (ruleIn(it, APPROVAL)!.attributes.onReject = 'finish'));
+  return {
+    words,
+    repair: process.cards.has(element!) ? { words: t('End on rejection', '拒绝即结束'), make } : undefined,
+  };
+}
+
 const RULES: Record<string, (advice: Advice, process: Process, all: Advice[]) => Said> = {
   'step-finds-nobody': () => ({ words: t('It finds nobody today.', '这一步今天找不到人。'), isNobody: true }),
   'vote-cannot-pass': ({ count, needed, detail }) => ({
@@ -115,6 +131,7 @@ const RULES: Record<string, (advice: Advice, process: Process, all: Advice[]) =>
       ? { words: t('Ask all, in order', '依次全部同意'), make: now => change(now, element!, inOrder) }
       : undefined,
   }),
+  'reject-goes-on': rejectGoesOn,
   'branch-never-true': () => ({ words: t('Its condition can never be true.', '这个条件永远不会成立。') }),
   'branch-never-taken': neverTaken,
   'branches-overlap': overlap,

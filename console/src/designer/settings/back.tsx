@@ -6,13 +6,11 @@ import {
   forksAround,
   isParallel,
   read,
-  within,
   type Attributes,
   type Process,
   type Settings,
 } from '../file/cards';
 import { insert, newId } from '../file/edit';
-import { namesIn } from '../form/fields';
 import { Pick, say, type Option } from '../sentence';
 import { choice } from './choices';
 import { asksBefore, decisionName, ruleIn, stepName } from './names';
@@ -29,6 +27,7 @@ import {
   type Sheet,
   type Spot,
 } from './sheet';
+import { isRejectRead } from './tally';
 
 /** Where a return leads in a new step. With a first form, the start would make the initiator submit twice. */
 export const firstTarget = (process: Process) => firstFormOf(process)?.id ?? 'initiator';
@@ -53,24 +52,6 @@ function targetsOf({ process, card }: Sheet) {
     ...asksBefore(process, card.id).map(it => it.id),
   ];
   return { ids, nameOf };
-}
-
-/** An entry of `decisions`, behind a dot or in brackets. */
-const ENTRY = /\bdecisions\s*(?:\.\s*(?:`([^`]*)`|([\p{L}\p{N}_]+))|\[\s*["']([^"']*)["']\s*\])/gu;
-const readsDecisionOf = (when: string, id: string) => [...when.matchAll(ENTRY)].some(it => it.slice(1).includes(id));
-
-/** The cards between a step and the first condition that reads its decision; undefined if none does. */
-export function untilDecisionRead(process: Process, card: Settings) {
-  const apart = forksAround(process, card.id).flatMap(({ fork, branch }) =>
-    fork.branches.flatMap(it => (it === branch ? [] : within(it.steps))),
-  );
-  const cards = [...process.cards.values()].filter(it => !apart.includes(it));
-  const later = cards.slice(cards.findIndex(it => it.id === card.id) + 1);
-  const nextAsk = later.findIndex(it => it.kind === 'ask');
-  const reads = (when: string, isNear: boolean) =>
-    (isNear && namesIn(when).includes('decision')) || readsDecisionOf(when, card.id);
-  const reader = later.findIndex((fork, at) => fork.branches.some(it => reads(it.when, nextAsk < 0 || at < nextAsk)));
-  return reader < 0 ? undefined : later.slice(0, reader);
 }
 
 /** Adds the way that a rejection takes. Without one, the flow would go on as if the step were approved. */
@@ -98,7 +79,7 @@ function withRejectedWay(xml: string, { process, card }: Sheet) {
 
 export function rejectLine(sheet: Sheet, spot: Spot): Line {
   const [targets, topic] = [targetsOf(sheet), t('After a rejection', '不通过之后')];
-  const isRead = () => Boolean(untilDecisionRead(sheet.process, sheet.card));
+  const isRead = () => isRejectRead(sheet.card, sheet.process);
   const words: Attributes = { finish: t('ends', '结束'), line: t('takes another route', '走另一条路') };
   const nameOf = (it: string) => words[it] ?? t(`goes back to ${targets.nameOf(it)}`, `退回到${targets.nameOf(it)}`);
   const onChange = (onReject: string) => {
@@ -120,6 +101,12 @@ export function rejectLine(sheet: Sheet, spot: Spot): Line {
     topic,
     isUsual: !spot.has('onReject'),
     says: say('If it is rejected, the process {0}', '不通过时，流程{0}', pick),
+    told: spot.has('onReject')
+      ? undefined
+      : t(
+          'If it is rejected, the process ends, unless a condition reads that',
+          '不通过时，除非有条件读取结果，流程结束',
+        ),
   };
 }
 

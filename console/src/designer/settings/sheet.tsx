@@ -16,6 +16,8 @@ type Maybe<T> = T | false | '' | undefined;
 export interface Line {
   topic: string;
   says: ComponentChildren;
+  /** What a description says instead, because it holds for versions that the engine has not checked. */
+  told?: string;
   /** True if the file says nothing about it. */
   isUsual?: boolean;
   /** While it is usual, it is shown only if somebody asks for it. */

@@ -1,4 +1,4 @@
-// What the engine has counted for the votes of the draft.
+// What the engine has found for the steps of the draft: their votes, and whether a rejection is read.
 
 import { signal } from '@preact/signals';
 import type { Schema } from '../../api/client';
@@ -16,4 +16,10 @@ export function tallyOf(card: Settings, process: Process) {
   // A template, an older version or an edit since may have another step of the same id.
   if (process.id !== of!.id || !isSame(card.rules, of!.cards.get(card.id)?.rules)) return undefined;
   return { all: step.votes, needed: step.needed, isByWeight: step.is_by_weight };
+}
+
+/** True if a condition reads the rejection of a step. */
+export function isRejectRead(card: Settings, process: Process) {
+  const { of, people } = lastCount.value ?? {};
+  return process.id === of?.id && people!.some(it => it.node === card.id && it.is_reject_read);
 }

@@ -293,6 +293,11 @@ impl Model {
         self.readers.iter().any(|it| it.reads(task, false))
     }
 
+    /// True if a line behind a task can tell its reject from an approval.
+    pub(crate) fn is_reject_read(&self, task: ElementIndex) -> bool {
+        may_read(self, task, vec![Carrier::behind(task)])
+    }
+
     /// True if any expression that chooses or computes reads `decision`.
     pub(crate) fn reads_decision(&self) -> bool {
         self.readers.iter().any(|it| it.reads_last)
@@ -332,7 +337,7 @@ impl Model {
         let source = self.definition.element(task);
         let (mut todo, mut seen) = (vec![Carrier::behind(task)], BTreeSet::new());
         let is_read = |token: &Carrier| may_read(self, task, vec![*token]);
-        if !is_read(&todo[0]) {
+        if !self.is_reject_read(task) {
             return true;
         }
         while let Some(mut token) = todo.pop() {

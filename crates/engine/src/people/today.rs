@@ -32,6 +32,8 @@ pub struct StepPeople {
     pub copies: Vec<People>,
     /// Why the deciders are not simply those whom the participants name.
     pub reasons: Vec<Reason>,
+    /// True if a line can read their reject.
+    pub is_reject_read: bool,
 }
 
 /// The people that a rule means.
@@ -125,6 +127,7 @@ fn of_copies(desk: &Desk<'_, '_>, node: &str, copies: &[CopyRule]) -> StepPeople
 fn of_task(desk: &Desk<'_, '_>, task: &UserTask) -> StepPeople {
     let (ctx, element) = (desk.ctx, desk.element);
     let mut step = of_copies(desk, &ctx.element(element).id, &task.rules().copies);
+    step.is_reject_read = ctx.model.is_reject_read(element);
     let opening = Opening { element, task: None, item: None, part: VotePart::Voter };
     for participant in &task.rules().participants {
         let mut people = named(desk, &participant.who, participant.as_one);

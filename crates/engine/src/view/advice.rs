@@ -3,6 +3,7 @@
 
 mod staffing;
 mod branches;
+mod rejects;
 
 use std::collections::BTreeMap;
 
@@ -63,6 +64,7 @@ pub fn advice(
 ) -> Vec<Advice> {
     let mut all = staffing::advice(model, directory, people, votes);
     all.extend(branches::advice(model));
+    all.extend(rejects::advice(model));
     all.sort_by_key(|it| it.position);
     all
 }

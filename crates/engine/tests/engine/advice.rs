@@ -1,4 +1,4 @@
-//! Advice about the conditions behind a gateway.
+//! Advice about the conditions behind a gateway, and about rejects that go on.
 
 use std::collections::BTreeMap;
 
@@ -55,4 +55,26 @@ fn an_overlap_says_whether_the_winner_is_the_narrower_line() {
 fn a_number_between_the_conditions_is_a_gap() {
     assert_eq!(said("xor", &["= amount < 100", "= amount > 100"]), ["branches-leave-gap"]);
     assert_eq!(said("or", &["= days <= 3", "= days >= 4"]), ["branches-leave-gap"]);
+}
+
+#[test]
+fn a_reject_for_the_lines_is_told_of_if_it_goes_on_like_an_approval() {
+    let reader = |when: &str| format!("xor x -> no [= {when}], e default");
+    let fork = "and f -> a, b\nuser b -> j\nand j -> x";
+    for (way, when, wanted) in [
+        ("task f -> a\njob n -> x", "decision = \"reject\"", None),
+        ("task f -> a\njob n -> x", "decision = \"urgent\"", Some("")),
+        ("task f -> a\nuser n -> x", "decision = \"reject\"", Some("")),
+        (&format!("{fork}\ntask n -> j"), "decisions.a = \"reject\"", None),
+        (&format!("{fork}\njob n -> j"), "decisions.a = \"reject\"", Some("n")),
+    ] {
+        let model = model(&format!(
+            "start s -> f\n{way}\nuser a who=ann +onReject=line -> n\n{}
+            end e outcome=e\nend no outcome=no rejected",
+            reader(when)
+        ));
+        let all = advice(&model, &Directory::default(), &[], &BTreeMap::new());
+        let found = all.iter().find(|it| it.rule == "reject-goes-on");
+        assert_eq!(found.map(|it| it.elements.concat()).as_deref(), wanted, "{way} {when}");
+    }
 }

@@ -48,6 +48,7 @@ fn step_people(step: StepPeople, votes: &BTreeMap<String, VoteCount>) -> v1::Ste
         votes: vote.map(|it| it.votes),
         needed: vote.map(|it| it.needed),
         is_by_weight: vote.is_some_and(|it| it.is_by_weight),
+        is_reject_read: step.is_reject_read,
         node: step.node,
         deciders: step.deciders.map(people),
         participants: step.participants.into_iter().map(people).collect(),

@@ -371,8 +371,8 @@ class CheckFilesReply:
     """What a deployment would say, and whom the rules mean today."""
 
     advice: list[Finding] = field(default_factory=list)
-    """What the process is unlikely to mean: steps that find nobody today, votes that can't pass, and branches that
-    are never taken. Each is a notice that only this check gives.
+    """What the process is unlikely to mean: steps that find nobody today, votes that can't pass, rejects that go
+    on, and branches that are never taken. Each is a notice that only this check gives.
     """
     deciding_fields: list[str] = field(default_factory=list)
     """The fields of the form that decide the way or the people. None of them is calculated."""
@@ -3967,6 +3967,8 @@ class StepPeople:
     """Who would get the work after onSelf and onEmpty, with stand-ins. Not set if it is no user task."""
     is_by_weight: bool = False
     """True if weights count."""
+    is_reject_read: bool = False
+    """True if a line can read a reject of this task."""
     needed: int | None = None
     """How much of that passes it."""
     node: str

@@ -322,8 +322,8 @@ export interface Changes {
 /** What a deployment would say, and whom the rules mean today. */
 export interface CheckFilesReply {
   /**
-   * What the process is unlikely to mean: steps that find nobody today, votes that can't pass, and branches that
-   * are never taken. Each is a notice that only this check gives.
+   * What the process is unlikely to mean: steps that find nobody today, votes that can't pass, rejects that go on,
+   * and branches that are never taken. Each is a notice that only this check gives.
    */
   advice: Finding[];
   /** The fields of the form that decide the way or the people. None of them is calculated. */
@@ -3546,6 +3546,8 @@ export interface StepPeople {
   deciders: People | null;
   /** True if weights count. */
   isByWeight: boolean;
+  /** True if a line can read a reject of this task. */
+  isRejectRead: boolean;
   /** How much of that passes it. */
   needed: number | null;
   /** Node id, or the id of the process for its own copies. */

@@ -621,7 +621,8 @@ public final class Api {
      * What a deployment would say, and whom the rules mean today.
      *
      * @param advice What the process is unlikely to mean: steps that find nobody today, votes that can't
-     *     pass, and branches that are never taken. Each is a notice that only this check gives.
+     *     pass, rejects that go on, and branches that are never taken. Each is a notice that only this
+     *     check gives.
      * @param decidingFields The fields of the form that decide the way or the people. None of them is
      *     calculated.
      * @param findings Errors and notices of all files. With an error, the rest of the reply is empty.
@@ -4832,6 +4833,7 @@ public final class Api {
      * @param deciders Who would get the work after onSelf and onEmpty, with stand-ins. Not set if it is no
      *     user task. May be null.
      * @param isByWeight True if weights count.
+     * @param isRejectRead True if a line can read a reject of this task.
      * @param needed How much of that passes it. May be null.
      * @param node Node id, or the id of the process for its own copies.
      * @param participants Whom each participant names, in the order of the file.
@@ -4843,6 +4845,7 @@ public final class Api {
             List<People> copies,
             People deciders,
             boolean isByWeight,
+            boolean isRejectRead,
             Long needed,
             String node,
             List<People> participants,
