@@ -213,11 +213,8 @@ fn has_lost_run(ctx: &Ctx<'_>, run: LocalId) -> bool {
 /// all variables, so in a process with guards each of them counts.
 pub(crate) fn is_outdated(ctx: &Ctx<'_>, branch: LocalId, since: u64, calls: &[&str]) -> bool {
     let state = ctx.state();
-    let is_named = |name: &str| {
-        let mut words =
-            calls.iter().flat_map(|it| it.split(|c: char| !c.is_alphanumeric() && c != '_'));
-        words.any(|word| word == name || word == "execution")
-    };
+    let read = ctx.model.read_with_calls(calls);
+    let is_named = |name: &str| read.contains(name) || read.contains("execution");
     state.variables_seen(branch).keys().any(|name| {
         state.changed_at(name) > since
             && &**name != DECISION

@@ -28,6 +28,13 @@ impl Model {
         self.calls_beans && !self.program(expression).bean_calls().is_empty()
     }
 
+    /// The names that the expressions with some of these calls read.
+    pub(crate) fn read_with_calls(&self, calls: &[&str]) -> BTreeSet<&str> {
+        let all = self.uel.values().filter(|_| !calls.is_empty());
+        let calling = all.filter(|it| it.bean_calls().iter().any(|it| calls.contains(&&***it)));
+        calling.flat_map(|it| it.names()).map(|it| &**it).collect()
+    }
+
     /// True if a line of an element does.
     pub(crate) fn lines_call_beans(&self, element: ElementIndex) -> bool {
         let flows = self.definition.element(element).outgoing.iter();
