@@ -229,7 +229,9 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     let decides_before_fork = |at: &Point| {
         let Point::In(node) = *at else { return false };
         let is_before = |fork: &ElementIndex| still_to_come(definition, &[*at]).contains(fork);
-        is_decision(ctx.element(node)) && forks.iter().any(is_before)
+        // A return to the initiator opens her task at the start.
+        (is_decision(ctx.element(node)) || Some(node) == definition.start)
+            && forks.iter().any(is_before)
     };
     others.reach.iter().any(|at| nodes.contains(&at.element()) || decides_before_fork(at))
         || refusals.iter().any(|it| it.may_be_read_at(ctx, &others.tokens, Some(&others.reach)))

@@ -42,7 +42,7 @@ impl GivenBack {
         if !rules_of(ctx, back.to.element).back.restore {
             return Self::default();
         }
-        let keeps = back.keeps_siblings(state);
+        let keeps = back.keeps_siblings(ctx);
         let way_in = WayIn::to(state, to);
         let outside = way_in.outside;
         let way = set_aside::way_out(state, back.moved, outside.branch, keeps);

@@ -70,9 +70,16 @@ pub(crate) struct GoBack<'a> {
 }
 
 impl GoBack<'_> {
-    pub(super) fn keeps_siblings(&self, state: &Instance) -> bool {
-        self.siblings == Some(SiblingPolicy::Keep)
-            && passed_joins::crossing(state, self.moved).is_none()
+    pub(super) fn keeps_siblings(&self, ctx: &Ctx<'_>) -> bool {
+        self.siblings == Some(SiblingPolicy::Keep) && self.why_none_is_kept(ctx).is_none()
+    }
+
+    fn why_none_is_kept(&self, ctx: &Ctx<'_>) -> Option<&'static str> {
+        if passed_joins::crossing(ctx.state(), self.moved).is_some() {
+            return Some("the branches have crossed");
+        }
+        set_aside::has_no_line(ctx, self.moved, self.to.spot.branch)
+            .then_some("an administrator has moved this branch into its fork")
     }
 }
 
@@ -296,14 +303,16 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     let Spot { branch, index } = way_in.outside;
     let vote = earlier_people::for_move(ctx, back.to.spot, back.variables);
     let given = GivenBack::by(ctx, back);
-    let keeps = back.keeps_siblings(ctx.state());
+    let keeps = back.keeps_siblings(ctx);
     let way = set_aside::way_out(ctx.state(), back.moved, branch, keeps);
     tell(ctx, back, &way, &way_in);
     if keeps {
         warn_of_siblings(ctx, back.moved, way.leaves.first().copied().unwrap_or(branch));
-    } else if back.siblings == Some(SiblingPolicy::Keep) && back.moved != branch {
-        let message = "the branches have crossed, so none of them can be kept";
-        ctx.warn(SIBLINGS_ENDED, None, message.to_owned());
+    } else if back.siblings == Some(SiblingPolicy::Keep)
+        && back.moved != branch
+        && let Some(reason) = back.why_none_is_kept(ctx)
+    {
+        ctx.warn(SIBLINGS_ENDED, None, format!("{reason}, so no branch can be kept"));
     }
     let plan = plan_straight_back(ctx, back, &given);
     let undone =

@@ -55,6 +55,18 @@ pub(super) fn way_out(state: &Instance, moved: LocalId, target: LocalId, keeps: 
     WayOut { leaves, stays, again: Vec::new() }
 }
 
+/// True if a token would leave a fork into which it was moved beside the branches of its flows. No flow would bring it back.
+pub(super) fn has_no_line(ctx: &Ctx<'_>, moved: LocalId, target: LocalId) -> bool {
+    let state = ctx.state();
+    let leaves = way_out(state, moved, target, true).leaves;
+    leaves.into_iter().any(|it| {
+        let (branch, own) = (state.branch(it), with_joined(state, holder(state, it)));
+        branch.beside.is_none()
+            && state.region(branch.region).excused > 0
+            && lines(ctx, branch.region).values().all(|line| !own.contains(line))
+    })
+}
+
 /// The way of a token back to before a fork that it has passed again, as if it had not passed it
 /// again. Only what came with the last passing goes back.
 pub(super) fn way_back(state: &Instance, branch: LocalId) -> WayOut {

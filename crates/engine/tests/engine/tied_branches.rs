@@ -37,3 +37,17 @@ fn a_gateway_listens_again_before_its_signal_is_thrown() {
     family.caller("complete m user=mia; complete d user=dan $amount=900; complete m user=mia");
     assert_eq!(family.state(), "a");
 }
+
+#[test]
+fn a_branch_that_was_moved_into_its_fork_returns_with_all_others() {
+    let process = "start s -> f\nand f -> a, b\nuser a assignee=ann back.outOfParallel=true -> j
+        user b assignee=bob -> j\nand j -> pay\njob pay -> e\nend e";
+    let mut family = Family::start(process, IDLE);
+    family.caller(
+        "complete a user=ann; reroute from=b to=a siblings=keep user=root groups=admin reason=r",
+    );
+    let printed = family.caller("return a user=ann to=initiator siblings=keep");
+    assert!(printed.contains("SIBLINGS_ENDED") && !printed.contains("offer jobs"), "{printed}");
+    family.caller("complete s user=ines");
+    assert_eq!(family.state(), "a, b");
+}
