@@ -75,3 +75,35 @@ fn no_colleague_answers_for_the_undone_reject_of_a_run() {
         assert_eq!(family.state(), "pay", "{change}");
     }
 }
+
+#[test]
+fn an_added_approver_follows_the_item_and_not_its_place() {
+    let process = "start s -> m\nuser m who=mia -> p\nsub p -> z {
+        <multiInstanceLoopCharacteristics quorate:collection=\"= items\" quorate:elementVariable=\"it\"/>
+        start ps -> a\nuser a who==it.who +guarded=it +mode=all +waitAll=true -> pe\nend pe\n}
+        user z who=zed -> e\nend e";
+    let list = |items: &str| {
+        let item = |it: &str| format!("{{\"who\":\"{}\",\"sum\":{}}}", &it[..3], &it[3..]);
+        format!("$items=[{}]", Vec::from_iter(items.split(' ').map(item)).join(","))
+    };
+    for (items, wanted) in [
+        ("bob2 ann1", "bob"),
+        ("eve5 ann1 bob2", "bob"),
+        ("bob3 ann1", "bob"),
+        ("ann1 bob3", "bob"),
+        ("bob3 ann7", "bob ann"),
+        ("eve5 ann1 bob3", "eve bob"),
+    ] {
+        let mut family = Family::of(process, IDLE);
+        family.caller(&format!("start by=ines {}; complete m user=mia", list("ann1 bob2")));
+        play(&mut family, "add a user=bob who=cy; complete a user=cy decision=reject");
+        family.caller(&format!("set {}", list(items)));
+        let instance = &family.members[0].instance;
+        let tasks = instance.activities().keys().filter_map(|it| instance.task(*it));
+        let people = tasks.map(|it| {
+            Vec::from_iter(it.items.values().filter_map(|it| it.data.assignee.as_deref()))
+        });
+        let with_cy = Vec::from_iter(people.filter(|it| it.contains(&"cy")).map(|it| it[0]));
+        assert_eq!(with_cy.join(" "), wanted, "{items}");
+    }
+}

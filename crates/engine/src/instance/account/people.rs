@@ -5,9 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::ElementIndex;
+use expr::Value;
 use serde::{Deserialize, Serialize};
 
-use crate::event::{BackKind, ClosedHow, Renumbering, TaskOpened, TaskOrigin, VotePart, WentBack};
+use super::runs::heirs;
+use crate::event::{
+    BackKind, ClosedHow, LoopPlan, Renumbering, TaskOpened, TaskOrigin, VotePart, WentBack,
+};
 use crate::instance::{ActivityState, Added, Instance, ItemState, Measure, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::{RETURN, is_refusal, is_yes};
@@ -31,6 +35,8 @@ pub(super) struct People {
     detour: Option<Detour>,
     /// The open tasks and calls that the last retract has undone.
     retracted: Vec<LocalId>,
+    /// The items of the repeated activities in which approvers were added, by the region visit of their runs.
+    items: BTreeMap<LocalId, Value>,
 }
 
 /// A move to a node that the flow had not passed.
@@ -210,24 +216,51 @@ impl Instance {
     pub(super) fn is_same_task(&self, earlier: Site, now: Site) -> bool {
         earlier.1 == now.1
             && !self.is_of_another_run(earlier.0, now.0)
-            && self.branches_around(now.0).all(|it| !self.replaces_another_run(it, earlier.0))
+            && self.heirs_around(now.0, earlier.0).all(|(place, heirs)| heirs.contains(&place))
     }
 
-    /// True for a run of an open repeated activity, if a branch was in another run of an earlier visit of that.
-    /// The last run stands for those that there are no more.
-    fn replaces_another_run(&self, run: LocalId, earlier: LocalId) -> bool {
+    /// The place of each open run around a branch, and the places that stand for the run of an earlier branch, if
+    /// that was in an earlier visit of the same activity.
+    fn heirs_around(
+        &self,
+        branch: LocalId,
+        earlier: LocalId,
+    ) -> impl Iterator<Item = (usize, Vec<usize>)> {
         let region_of = |branch: LocalId| self.region(self.branch(branch).region);
-        let place = |run: LocalId| region_of(run).branches.binary_search(&run).unwrap_or(0);
-        let open = region_of(run).activity.and_then(|it| self.activity(it));
-        let Some(ActivityState::Loop(runs)) = open.map(|it| &it.state) else { return false };
-        let last = runs.plan.total.map_or(0, |total| total.saturating_sub(1) as usize);
-        let is_run = |it: &LocalId| {
-            region_of(*it).activity.is_some() && region_of(*it).element == region_of(run).element
-        };
-        self.branches_around(earlier).filter(is_run).last().is_some_and(|then| {
-            self.branch(then).region != self.branch(run).region
-                && place(then).min(last) != place(run)
+        let place = move |run: LocalId| region_of(run).branches.binary_search(&run).unwrap_or(0);
+        self.branches_around(branch).filter_map(move |run| {
+            let plan = self.plan_of(run)?;
+            let is_run = |it: &LocalId| {
+                region_of(*it).activity.is_some()
+                    && region_of(*it).element == region_of(run).element
+            };
+            let then = self.branches_around(earlier).filter(is_run).last()?;
+            let region =
+                Some(self.branch(then).region).filter(|it| *it != self.branch(run).region)?;
+            let items = self.people().and_then(|it| it.items.get(&region));
+            Some((place(run), heirs(place(then), items, plan)))
         })
+    }
+
+    /// The plan of the open repeated activity of which a branch is a run.
+    fn plan_of(&self, run: LocalId) -> Option<&LoopPlan> {
+        match &self.activity(self.region(self.branch(run).region).activity?)?.state {
+            ActivityState::Loop(runs) => Some(&runs.plan),
+            _ => None,
+        }
+    }
+
+    /// Keeps added approvers beyond their task, with the items of the runs around it.
+    fn keep_added(&mut self, added: impl IntoIterator<Item = (Site, AddedApprover)>) {
+        for (site, approver) in added {
+            let items = self.branches_around(site.0).filter_map(|run| {
+                Some((self.branch(run).region, self.plan_of(run)?.items.clone()?))
+            });
+            let items = Vec::from_iter(items);
+            let people = &mut self.account.seldom().people;
+            people.items.extend(items);
+            people.added.push((site, approver));
+        }
     }
 
     /// A task opens, and has the added approvers who are still owed. Removals last until the rules choose again.
@@ -253,7 +286,8 @@ impl Instance {
         let (mut added, mut removes) =
             (std::mem::take(&mut self.account.seldom().people.added), false);
         added.retain_mut(|(at, it)| {
-            if !self.is_same_task(*at, site) || (it.is_waived && !chooses) {
+            let has_more_heirs = || self.heirs_around(site.0, at.0).any(|it| it.1.len() > 1);
+            if !self.is_same_task(*at, site) || (it.is_waived && !chooses) || has_more_heirs() {
                 return true;
             }
             if it.is_of_step_before {
@@ -265,6 +299,7 @@ impl Instance {
         });
         let removal = removes.then_some((site, self.revision, None));
         let people = &mut self.account.seldom().people;
+        people.items.retain(|_, _| !added.is_empty());
         people.added = added;
         people.removals.extend(removal);
     }
@@ -295,9 +330,7 @@ impl Instance {
                 AddedApprover { is_of_step_before: is_before && has_approved, is_retracted, ..it },
             )
         }));
-        if !added.is_empty() {
-            self.account.seldom().people.added.extend(added);
-        }
+        self.keep_added(added);
     }
 
     /// A work item is about to be removed. That waives it, unless the engine or whoever added it does so.
@@ -316,9 +349,8 @@ impl Instance {
             self.task(id).and_then(|it| it.unit_of(item)).filter(|_| removed.added.is_none());
         let removal = ((open.branch, open.element), self.revision, unit.map(|it| it.part));
         let added = self.added_approver(item);
-        let people = &mut self.account.seldom().people;
-        people.removals.push(removal);
-        people.added.extend(added.map(|(at, it)| (at, AddedApprover { is_waived: true, ..it })));
+        self.account.seldom().people.removals.push(removal);
+        self.keep_added(added.map(|(at, it)| (at, AddedApprover { is_waived: true, ..it })));
     }
 
     pub(super) fn enter_stand_in(&mut self, task: LocalId, person: &str) {

@@ -1,6 +1,8 @@
-//! The runs that were added to a repeated activity, until that opens again.
+//! What a repeated activity has of its earlier visit: the runs that were added, and which run stands for which.
 
-use crate::event::{ActivityEvent, RunAdded};
+use expr::Value;
+
+use crate::event::{ActivityEvent, LoopPlan, RunAdded};
 use crate::instance::Instance;
 
 use super::people::Site;
@@ -29,4 +31,24 @@ impl Instance {
             _ => {}
         }
     }
+}
+
+/// The places in a new plan that stand for a run at a place among the earlier items.
+///
+/// A run follows its item. An item that has changed can be any of the new ones. If there are none,
+/// a run keeps its place, and the last run stands for those that there are no more.
+pub(super) fn heirs(place: usize, earlier: Option<&Value>, plan: &LoopPlan) -> Vec<usize> {
+    let same_place = vec![place.min(plan.total.map_or(0, |it| it.saturating_sub(1) as usize))];
+    let (Some(Value::List(old)), Some(Value::List(new))) = (earlier, &plan.items) else {
+        return same_place;
+    };
+    let Some(item) = old.get(place).filter(|it| new.get(place) != Some(it)) else {
+        return same_place;
+    };
+    let others = || (0..new.len()).filter(|at| old.get(*at) != Some(&new[*at]));
+    let mut found = Vec::from_iter(others().filter(|at| new[*at] == *item));
+    if found.is_empty() {
+        found.extend(others().filter(|at| !old.contains(&new[*at])));
+    }
+    if found.is_empty() { same_place } else { found }
 }
