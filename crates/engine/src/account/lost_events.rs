@@ -1,11 +1,12 @@
 //! Nobody sends a message or a signal a second time. If the engine goes back by itself to before the wait for one, that
-//! wait may end in another way, for example by its timer. Whoever the event had led to is still owed.
+//! wait may end in another way, for example by its timer. Whoever the event had led to is still owed. If a person takes
+//! the flow back, that holds for the guards who have not approved the present values.
 
-use bpmn::{ElementIndex, ElementKind, Mode, Trigger};
+use bpmn::{ElementIndex, ElementKind, Mode, OnReject, Trigger};
 
 use super::dropped::{self, OF_EARLIER_CALL};
 use super::recount::Retry;
-use super::{Entry, Point, calls, can_approve, can_reach, choices, waivers, way};
+use super::{Entry, Point, calls, can_approve, can_reach, choices, interrupted, waivers, way};
 use crate::approval::earlier_call::{self, Shared};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
@@ -23,7 +24,8 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         let opened = account.opening(node).map(|it| it.at);
         Some((node, opened.filter(|it| *it > account.submitted_at())?))
     });
-    let mut found = behind(ctx, to, undone.collect(), |event| state.visits(event) > 0);
+    let undone = undone.chain(returned_guards(ctx)).collect();
+    let mut found = behind(ctx, to, undone, |event| state.visits(event) > 0);
     let of_earlier_call = |there: &Ctx<'_>, shared: Shared| {
         let visited = |here: ElementIndex| {
             earlier_call::same_node(ctx, here, there).filter(|it| there.state().visits(*it) > 0)
@@ -34,6 +36,37 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     };
     found.extend(earlier_call::replaced(ctx, of_earlier_call).into_iter().flatten());
     found
+}
+
+/// The guards that people have undone, unless their yes holds, or a new submit has come before they said anything.
+fn returned_guards(ctx: &Ctx<'_>) -> Vec<Undone> {
+    let (state, account) = (ctx.state(), ctx.state().account());
+    if account.cut_at() == 0 {
+        return Vec::new();
+    }
+    let guards = choices::all(ctx).filter(|it| {
+        let rules = rules_of(ctx, *it);
+        !rules.guarded.is_empty()
+            && rules.on_reject != OnReject::Line
+            && account.asked_again().all(|again| again != *it)
+    });
+    let owed = guards.filter_map(|node| {
+        let opened = account.opening(node)?.at;
+        let last = state.decisions().iter().rfind(|it| it.element == node && it.revision > opened);
+        let is_owed = match last {
+            Some(it) if it.decision.as_deref().is_none_or(is_yes) => {
+                let standing = state.visits_that_stand().into_iter().map(|it| it.1);
+                let since = Vec::from_iter(standing.filter(|visit| visit.gave > it.revision));
+                interrupted::misses_change(ctx, node, &since)
+            }
+            _ => {
+                opened > account.submitted_at()
+                    || state.lost_say_at(node).is_some_and(|it| it.1 > opened)
+            }
+        };
+        is_owed.then_some((node, opened))
+    });
+    owed.collect()
 }
 
 /// True for a task that guards nothing and needs one yes, if that was the last answer since it opened.
@@ -71,7 +104,7 @@ fn behind(
         found.extend(owed.map(|&(node, id)| {
             let (name, event) = (&ctx.element(node).id, &ctx.element(event).id);
             let reason = format!(
-                "{name} was to be asked again after a change, and the event {event} that led there has not come again"
+                "{name} was to be asked again, and the event {event} that led there has not come again"
             );
             let entry = Entry::without_visit(DebtKind::Decision, state, node, id);
             Entry { reason: Some(reason), retry: Some(Retry::Impossible), ..entry }

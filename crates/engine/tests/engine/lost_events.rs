@@ -6,7 +6,7 @@ use crate::owed_people::says;
 
 const PAY: &str = "user z who=zed -> pay\njob pay pays=true -> e\nend e outcome=e";
 const LAW: &str = "user q who=law +guarded=amount";
-const LOST: &str = "q was to be asked again after a change, and the event m";
+const LOST: &str = "q was to be asked again, and the event m";
 const ADMIN: &str = "user=root groups=admin reason=r";
 
 /// Beside Max's task, a large amount asks law.
@@ -75,11 +75,16 @@ fn objections() -> [(String, &'static str, &'static str); 5] {
     ]
 }
 
-/// Law has approved after an objection in a sub-process, and then the amount has changed.
-fn changed_behind(inside: &str, heard: &str) -> Family {
+fn in_sub_process(inside: &str) -> Family {
     let text = format!("start s -> p\nsub p -> z {{\nstart ps -> a\n{inside}\n}}\n{PAY}");
     let mut family = Family::start(&text, IDLE);
     family.members[0].may_stop = true;
+    family
+}
+
+/// Law has approved after an objection in a sub-process, and then the amount has changed.
+fn changed_behind(inside: &str, heard: &str) -> Family {
+    let mut family = in_sub_process(inside);
     family.caller(&format!("message m name=objection; {heard}; complete z user=zed $amount=9000"));
     family
 }
@@ -156,5 +161,32 @@ fn a_query_that_was_answered_is_not_owed_again() {
         boundary m on=a message=objection -> q\nuser q who=ines -> a";
     let mut family = changed_behind(inside, "complete q user=ines; complete a user=max");
     family.caller("complete a user=max; complete z user=zed");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_return_loses_no_guard_behind_a_message() {
+    let back = "return z user=zed to=initiator; complete s user=ines";
+    for (inside, heard, unheard) in objections() {
+        for (change, wanted) in [(" $amount=9000", LOST), (" $note=1", "pay")] {
+            let mut family = in_sub_process(&inside);
+            family.caller(&format!("message m name=objection; {heard}; {back}{change}"));
+            family.caller(&format!("{unheard}; complete z user=zed"));
+            says(&family.state(), wanted);
+        }
+    }
+}
+
+#[test]
+fn a_guard_behind_a_message_who_returns_the_request_sees_it_again() {
+    let text = format!(
+        "start s -> a\nuser a who=max -> z\nboundary m on=a message=objection -> q\n{LAW} -> z\n{PAY}"
+    );
+    let mut family = Family::start(&text, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("message m name=objection; return q user=law to=initiator; complete s user=ines");
+    family.caller("complete a user=max; complete z user=zed");
+    says(&family.state(), LOST);
+    family.caller(&format!("reroute to=q {ADMIN}; complete q user=law; complete z user=zed"));
     assert_eq!(family.state(), "pay");
 }
