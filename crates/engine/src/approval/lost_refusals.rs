@@ -15,7 +15,7 @@ use crate::event::{BackKind, UndoneBy};
 use crate::instance::{Instance, ItemState, Task, Transition, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::people::Opening;
-use crate::{REJECT, is_refusal};
+use crate::{REJECT, RETURN, is_refusal};
 
 /// Picks the decisions at a node that count as an objection.
 type Objection = fn(&Ctx<'_>, ElementIndex, &Transition) -> bool;
@@ -39,6 +39,12 @@ fn objectors(ctx: &Ctx<'_>, task: LocalId, counts: Objection) -> BTreeSet<String
         (lost_at(ctx, node, state.task(task), counts), state.votes_of(task));
     objectors.retain(|person| votes.iter().all(|it| it.operator != *person));
     objectors
+}
+
+/// True for one of those who have lost a reject.
+pub(super) fn has_rejected(ctx: &Ctx<'_>, task: LocalId, person: &str) -> bool {
+    let rejects: Objection = |_, _, it| refuses(it) && it.decision.as_deref() != Some(RETURN);
+    objectors(ctx, task, rejects).contains(person)
 }
 
 /// Those who have lost any objection at a node whose task is about to open.

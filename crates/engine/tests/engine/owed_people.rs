@@ -545,3 +545,13 @@ fn somebody_who_is_named_twice_keeps_their_greater_say() {
         }
     }
 }
+
+#[test]
+fn the_last_submitter_overrules_no_signer_and_no_voided_reject() {
+    let all = "who=ann,bob,cy +mode=all +waitAll=true +guarded=amount back.strategy=last_submitter";
+    let (start, back) = ("start by=ines $amount=100", "return a user=ann to=initiator");
+    says(&last(all, &format!("{start}; {back}")), "= a");
+    says(&last(&format!("{all} +signatureFor=approve"), &format!("{start}; {back}")), "= s");
+    let voided = "complete a user=ann decision=reject; complete a user=bob $amount=9000";
+    says(&last(all, &format!("{start}; {voided}; {back}")), "= s");
+}
