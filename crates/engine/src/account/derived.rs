@@ -21,6 +21,7 @@ use expr::Value;
 use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
 use super::interrupted::left_behind::LeftBehind;
+use super::rests::turned;
 use super::{Entry, calls, copies, locals, rests, reused, times, way};
 use crate::back::Spot;
 use crate::command::Variables;
@@ -37,8 +38,17 @@ pub(super) fn outdated(ctx: &Ctx<'_>, spots: &[Spot]) -> Vec<Entry> {
     if changed.is_empty() {
         return Vec::new();
     }
+    let loose = loose_sources(ctx, &changed);
     let mut walk = Walk { changed, spots, ..Walk::new(ctx, Values::default()) };
     let steps = walk.run();
+    if !loose.is_empty() {
+        let changed = &walk.changed | &loose;
+        let mut with_loose = Walk { changed, loose, spots, ..Walk::new(ctx, Values::default()) };
+        with_loose.run();
+        for (first, names) in with_loose.turned_by_loose {
+            walk.found.entry(first).or_default().extend(names);
+        }
+    }
     let entry = |(first, names): (usize, BTreeSet<Arc<str>>)| {
         let spot = steps[first];
         let entry = Entry::new(DebtKind::Value, ctx.state(), spot, spot.visit(ctx.state()).gave);
@@ -67,6 +77,19 @@ fn followed(ctx: &Ctx<'_>) -> BTreeSet<Arc<str>> {
         is_result_guarded || choices::all(ctx).any(concerns)
     });
     found.into_keys().collect()
+}
+
+/// The other variables that people have changed by then, and of which the file computes something. They outdate
+/// nothing alone, but they may choose who decides about the new values.
+fn loose_sources(ctx: &Ctx<'_>, followed: &BTreeSet<Arc<str>>) -> BTreeSet<Arc<str>> {
+    let all = ctx.state().account().changes_since(0).flat_map(|it| &it.before).map(|it| &it.0);
+    let loose = all.filter(|name| {
+        !followed.contains(*name)
+            && followed.iter().any(|it| turned::has_come_by_then(ctx, name, it))
+            && ctx.model.made_of(name).iter().any(|it| **it != ***name)
+            && turned::handed_on_at(ctx, name).is_none()
+    });
+    loose.cloned().collect()
 }
 
 /// True if a task here or in a called process may guard something that the process computes.
@@ -149,6 +172,10 @@ struct Walk<'w, 'a> {
     refused: Option<Stale>,
     /// The changes that have outdated a choice, by the first step that has to be done again.
     found: BTreeMap<usize, BTreeSet<Arc<str>>>,
+    /// Those of the changed variables that are [`loose_sources`].
+    loose: BTreeSet<Arc<str>>,
+    /// Like `found`, for the guarded changes whose guards those would choose.
+    turned_by_loose: BTreeMap<usize, BTreeSet<Arc<str>>>,
 }
 
 /// A token enters or leaves a visit.
@@ -172,7 +199,7 @@ struct Beside {
 
 impl<'w, 'a> Walk<'w, 'a> {
     fn new(ctx: &'w Ctx<'a>, values: Values) -> Self {
-        let (changed, makers, constants, found) = Default::default();
+        let (changed, makers, constants, found, loose, turned_by_loose) = Default::default();
         let (call, turned, lost, refused) = (None, None, None, None);
         Self {
             ctx,
@@ -187,6 +214,8 @@ impl<'w, 'a> Walk<'w, 'a> {
             lost,
             refused,
             found,
+            loose,
+            turned_by_loose,
         }
     }
 
@@ -471,6 +500,19 @@ impl<'w, 'a> Walk<'w, 'a> {
         let Some(cause) = cause.filter(|_| self.spots.contains(&step.spot)) else { return };
         let (ctx, is_known) = (self.ctx, cause.is_known());
         let guards = |name: &Arc<str>| left_out.is_concerned(ctx, name, None);
+        let loose = Vec::from_iter(cause.sources.keys().filter(|it| self.loose.contains(*it)));
+        if is_known && !loose.is_empty() {
+            let waived = ctx.state().account().waived_at(DebtKind::Value, step.visit.gave);
+            let changed =
+                rests::changed(ctx.state(), step.spot.branch, step.at.max(waived.unwrap_or(0)), 0);
+            let names = changed.into_iter().map(|it| it.name).filter(|name| {
+                left_out.near().iter().any(|it| choices::concerns(ctx, *it, name, false))
+                    && loose.iter().any(|it| turned::has_come_by_then(ctx, it, name))
+            });
+            for name in names {
+                self.turned_by_loose.entry(cause.first).or_default().insert(name);
+            }
+        }
         let guards_between =
             cause.is_by_file && (left_out.feeds_guard || cause.through.iter().any(guards));
         for (name, is_by_submit) in cause.sources {

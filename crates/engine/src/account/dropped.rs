@@ -75,13 +75,15 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
         names.retain(|it| may_turn(ctx, node, it));
         let has_refused = undone.reasons.is_some();
         let is_same = undone.reasons.as_ref().is_some_and(Variables::is_empty);
+        let has_turned = !names.is_empty();
         let is_lost = || {
-            !names.is_empty()
+            has_turned
                 || is_ad_hoc(ctx, node)
                 || undone.reasons.is_some_and(|it| !is_turned_by(ctx, node, &it))
         };
         let is_owed = ((is_left_out(ctx, node) && is_lost())
-            || (is_same && has_asked_nobody(ctx, node))
+            || (is_same && has_passed_by(ctx, node, is_rule_of_people))
+            || (has_turned && has_passed_by(ctx, node, |it| *it == Automatic::Nobody))
             || (has_refused && is_ad_hoc(ctx, node) && is_cut_off(ctx, node)))
             && !state.account().is_passed_over_since(node, id)
             && !waivers::covers(ctx, DebtKind::Decision, id);
@@ -247,19 +249,16 @@ fn is_last_word(ctx: &Ctx<'_>, vote: &Transition) -> bool {
         })
 }
 
-/// True if a node has passed by a rule about its people, and nobody has decided there.
-fn has_asked_nobody(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+/// True if a node has passed by such a rule, and nobody has decided there.
+fn has_passed_by(ctx: &Ctx<'_>, node: ElementIndex, rule: fn(&Automatic) -> bool) -> bool {
     let mut visits = ctx.state().visits_that_stand();
     visits.retain(|it| it.1.element == node);
-    let is_empty = |it: &Visit| {
-        it.done.iter().any(|it| {
-            matches!(
-                it.automatic,
-                Some(Automatic::Nobody | Automatic::Initiator | Automatic::Repeated { .. })
-            )
-        })
-    };
+    let is_empty = |it: &Visit| it.done.iter().any(|it| it.automatic.as_ref().is_some_and(rule));
     !visits.is_empty() && visits.iter().all(|it| is_empty(it.1))
+}
+
+fn is_rule_of_people(rule: &Automatic) -> bool {
+    matches!(rule, Automatic::Nobody | Automatic::Initiator | Automatic::Repeated { .. })
 }
 
 fn opened_at(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> u64 {

@@ -11,12 +11,13 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex};
 use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
-    elsewhere, handed_in, interrupted, kept_branches, locals, lost_events, open_work, pays,
-    recount, refusals, rests, tokens, tried_payments, unfinished_calls, waivers, way,
+    elsewhere, handed_in, interrupted, kept_branches, locals, lost_events, open_work, paid_before,
+    pays, recount, refusals, rests, tokens, tried_payments, unfinished_calls, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::data::fields::put_off::failed_put_off;
+use crate::element::compensation::is_handler;
 use crate::event::{DebtKind, IncidentCode};
 use crate::flow::region;
 use crate::instance::{Instance, Measure};
@@ -67,6 +68,17 @@ fn failed_checks(ctx: &Ctx<'_>) -> Option<Entry> {
 /// refusal are free: to a line that may read it, to an end that is a refusal, and back to its node. But a payment
 /// needs the line to have read it.
 pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
+    let mut found = approvals_missing_at(ctx, branch, element);
+    if pays(ctx.element(element))
+        && !is_handler(ctx.state(), branch)
+        && can_approve(ctx.model.definition(), Point::In(element), None)
+    {
+        found.extend(paid_before::before_payment(ctx, element));
+    }
+    found
+}
+
+fn approvals_missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
     let mut found = missing(ctx, Some(branch));
     // A branch beside the flow answers for itself.
     found.retain(|it| ctx.model.is_main(element) || !ctx.model.is_main(it.element));
@@ -185,6 +197,7 @@ pub(crate) fn missing_at_end(ctx: &Ctx<'_>, element: ElementIndex) -> Vec<Entry>
     });
     found.extend(others);
     found.extend(interrupted::cut_appeals::before_end(ctx, element, outcome));
+    found.extend(paid_before::before_end(ctx, element));
     found
 }
 
@@ -215,6 +228,9 @@ pub(super) fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
 fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
     let node = &ctx.element(debt.element).id;
     let is_task = matches!(ctx.element(debt.element).kind, ElementKind::UserTask(_));
+    if paid_before::is_debt(debt) {
+        return paid_before::ways_out(ctx, debt);
+    }
     if waivers::is_outdated(ctx, debt) {
         let how = if is_task { "reroute" } else { "correct" };
         return format!("{how} to {node}, resolve this incident with the old value, or skip it");

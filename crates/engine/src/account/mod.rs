@@ -38,6 +38,7 @@ pub(crate) mod refused_ends;
 pub(crate) mod elsewhere;
 pub(crate) mod open_work;
 mod tried_payments;
+mod paid_before;
 pub(crate) mod debts;
 mod dropped;
 pub(crate) mod lost_events;

@@ -8,6 +8,7 @@ mod comparison;
 mod guarded;
 pub(crate) mod her_values;
 mod last_found;
+pub(super) mod turned;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,7 +32,7 @@ use crate::ctx::Ctx;
 
 use crate::data::evaluate;
 use crate::element::{self, io_mapping};
-use crate::event::{Automatic, DebtKind};
+use crate::event::{Automatic, DebtKind, Done};
 
 use crate::instance::{ActivityState, Instance, Measure, Opening, Place, Transition, Visit};
 use crate::key::LocalId;
@@ -93,6 +94,7 @@ pub(crate) fn of_choice(
     let mut names = of_choice_among(ctx, branch, node, since, was_skipped, &counts);
     if !was_skipped {
         names.extend(her_values::outdated_by(ctx, branch, node, since));
+        names.extend(turned::outdated_by(ctx, branch, node, since));
     }
     names
 }
@@ -263,6 +265,7 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     if !is_covered && done.automatic.is_none() {
         chosen.extend(of_own_copies(ctx, visit));
     }
+    chosen.extend(of_empty_node(ctx, branch, node, done, waived));
     let is_silent = matches!(automatic, Some(Automatic::Repeated { .. } | Automatic::Deadline));
     let votes = approvals(ctx, visit, &visit.decided).into_iter().map(|it| it.revision);
     // Input mappings show people the values from when their task opened.
@@ -272,6 +275,21 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         .flat_map(|vote| changed(state, branch, vote.min(shown_at).max(waived), vote))
         .filter(|it| !copies::has_come_out(ctx, branch, visit, &it.name));
     changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).chain(chosen).collect()
+}
+
+/// What a new submit has changed of what a node guards, if that found nobody. The directory may have somebody now.
+fn of_empty_node(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    done: &Done,
+    waived: u64,
+) -> Vec<Arc<str>> {
+    if done.automatic != Some(Automatic::Nobody) {
+        return Vec::new();
+    }
+    let changed = changed(ctx.state(), branch, done.revision.max(waived), 0).into_iter();
+    changed.filter(|it| it.is_by_submit && guards(ctx, node, &it.name)).map(|it| it.name).collect()
 }
 
 /// The guarded variables that people saw or sent as the task's own, and that have not come to the process.

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Who};
 use expr::Value;
 
+use crate::account::weight::{self, Weight};
 use crate::account::{Point, calls, choices, locals, refusals, rests, reused, waivers, words};
 use crate::approval::is_approval;
 use crate::command::Variables;
@@ -109,6 +110,15 @@ fn overwrites_way(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> Option
     let opened = state.account().opening(first.element)?.at;
     let way = Vec::from_iter(rest.iter().flat_map(|it| in_order(state, branch, it)).map(|it| it.1));
     reused::overwritten(ctx, branch, &way, opened).map(|it| format!("a later step had set {it}"))
+}
+
+/// The reason if a guard leaves a new value to further people, as it did the old one.
+fn hands_on_new_value(ctx: &Ctx<'_>, branch: LocalId, plan: &StraightBack) -> Option<String> {
+    let (first, word) = (plan.between.first()?, ctx.state().decision_of(branch)?);
+    let changed = rests::changed(ctx.state(), branch, first.left, 0).into_iter();
+    let name = changed.map(|it| it.name).find(|it| rests::guards(ctx, first.element, it))?;
+    (weight::of(ctx, first.element, word) == Weight::Asks)
+        .then(|| format!("`{word}` leaves the new value of {name} to further people"))
 }
 
 /// True if lines on the way choose differently because of what the people who were asked again have answered: their
@@ -226,7 +236,7 @@ fn obstacle(
     }
     let why = changed_at_target(ctx, branch, plan, target)
         .or_else(|| changed_since_step(ctx, branch, plan))
-        .or_else(|| other_deciders(ctx, branch, plan))
+        .or_else(|| other_deciders(ctx, branch, plan).or(hands_on_new_value(ctx, branch, plan)))
         .or_else(|| overwrites_way(ctx, branch, plan))
         .or_else(|| unread_refusal(ctx, branch, plan));
     if why.is_some() {

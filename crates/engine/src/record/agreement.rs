@@ -1,4 +1,7 @@
 //! Says whether people have agreed to a publication, from the instance in which they were asked.
+//!
+//! That is an ordinary instance, whose key the one record of the publication holds. A service task would let anybody
+//! publish who can start that process.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

@@ -1,7 +1,8 @@
 //! The way ahead: everything that would follow if everybody approved and nothing else changed.
 //!
 //! Step after step is tried out on a copy of the instance, with the same function that carries out
-//! real commands. If the copy has to assume something that nobody knows yet, everything after that
+//! real commands. A separate planner would drift; the price is that a preview costs what its steps cost.
+//! If the copy has to assume something that nobody knows yet, everything after that
 //! has a doubt that names it. If nothing can be assumed, the way stops with a reason.
 
 pub(crate) mod next;

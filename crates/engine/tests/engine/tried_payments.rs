@@ -4,6 +4,7 @@
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
+use crate::paid_before::{OTHER_AMOUNT, PAID};
 
 const REJECTS: &str = "complete b user=bob decision=reject";
 
@@ -91,14 +92,15 @@ fn the_change_of_a_worker_repeats_no_payment_in_the_open_fork() {
     let process = "start s -> a\nuser a who=max +guarded=amount -> f\nand f -> pay, erp
         job pay pays=true -> j\njob erp -> j\nand j -> e\nend e";
     for (acts, wanted) in [
-        ("complete-job pay; complete-job erp $amount=6", "completed e"),
-        ("activate pay; complete-job erp $amount=6; complete-job pay", "completed e"),
+        ("complete-job pay; complete-job erp $amount=6", OTHER_AMOUNT),
+        ("activate pay; complete-job erp $amount=6; complete-job pay", OTHER_AMOUNT),
         ("complete-job erp $amount=6", "pay, erp"),
     ] {
         let mut family = Family::start(process, IDLE);
+        family.members[0].may_stop = true;
         family.caller(&format!("complete a user=max; {acts}"));
         family.caller("complete a user=max");
-        assert_eq!(family.state(), wanted);
+        says(&family.state(), wanted);
     }
 }
 
@@ -107,12 +109,13 @@ fn a_change_waits_for_the_answer_of_the_worker_that_holds_the_payment() {
     let process =
         "start s -> a\nuser a who=max +guarded=amount -> pay\njob pay pays=true -> e\nend e outcome=e
         sub amend event {\nstart n message=amend keep -> ne\nend ne outcome=e\n}";
-    for (answer, wanted) in [("complete-job pay", "completed e"), ("fail-job pay", "pay")] {
+    for (answer, wanted) in [("complete-job pay", OTHER_AMOUNT), ("fail-job pay", PAID)] {
         let mut family = Family::start(process, IDLE);
+        family.members[0].may_stop = true;
         family.caller("complete a user=max; activate pay; message n name=amend $amount=120");
         says(&family.caller(answer), "VOTES_ASKED_AGAIN");
         family.caller("complete a user=max");
-        assert_eq!(family.state(), wanted);
+        says(&family.state(), wanted);
     }
 }
 

@@ -18,7 +18,7 @@ mod warnings;
 use std::collections::{BTreeMap, BTreeSet};
 
 use self::causes::{Causes, Wanted};
-pub(crate) use self::handlers::would_undo;
+pub(crate) use self::handlers::{is_undone, would_undo};
 use self::warnings::{Told, Why};
 use crate::back;
 use crate::command::{ActOnInstance, Command, InstanceAction, Variables};
