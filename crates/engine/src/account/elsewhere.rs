@@ -237,18 +237,23 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
         || refusals.iter().any(|it| it.may_be_read_at(ctx, &others.tokens, Some(&others.reach)))
 }
 
-/// The debt of a payment while a call that leads to it would have to wait. Nothing tells this instance when that ends.
+/// The debt of a payment while a call that leads to it would have to wait or stop. Nothing tells this instance when that ends.
 pub(super) fn of_callers(ctx: &Ctx<'_>, branch: LocalId) -> Option<Entry> {
     /// The nearest such caller, and where it is.
     fn waiting(ctx: &Ctx<'_>) -> Option<String> {
         calls::in_caller(ctx, |caller, call| {
-            if !is_being_settled(caller, call.branch, call.element) {
+            // The called instance knows of its own refusals.
+            let mut refusals = refusals::before_payment(caller, call.branch).into_iter();
+            let is_refused = refusals.any(|it| it.element != call.element)
+                && can_approve(caller.model.definition(), Point::In(call.element), None);
+            if !is_refused && !is_being_settled(caller, call.branch, call.element) {
                 return waiting(caller);
             }
             let mut nodes = caller.state().current_nodes();
             nodes.retain(|it| *it != call.element);
             let ids = Vec::from_iter(nodes.into_iter().map(|it| caller.element(it).id.as_str()));
-            Some(format!("{}, now at {}", caller.state().definition().key, ids.join(", ")))
+            let now = if ids.is_empty() { "" } else { ", now at " };
+            Some(format!("{}{now}{}", caller.state().definition().key, ids.join(", ")))
         })?
     }
     let state = ctx.state();

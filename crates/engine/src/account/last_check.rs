@@ -73,7 +73,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
         && !is_handler(ctx.state(), branch)
         && can_approve(ctx.model.definition(), Point::In(element), None)
     {
-        found.extend(paid_before::before_payment(ctx, element));
+        found.extend(paid_before::before_payment(ctx, branch, element));
     }
     found
 }

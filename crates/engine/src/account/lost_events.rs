@@ -6,11 +6,14 @@ use bpmn::{ElementIndex, ElementKind, Mode, OnReject, Trigger};
 
 use super::dropped::{self, OF_EARLIER_CALL};
 use super::recount::Retry;
-use super::{Entry, Point, calls, can_approve, can_reach, choices, interrupted, waivers, way};
+use super::{
+    Entry, Point, calls, can_approve, can_reach, choices, interrupted, times, waivers, way,
+};
 use crate::approval::earlier_call::{self, Shared};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
+use crate::instance::Transition;
 use crate::is_yes;
 use crate::key::LocalId;
 
@@ -40,7 +43,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
 
 /// The guards that people have undone, unless their yes holds, or a new submit has come before they said anything.
 fn returned_guards(ctx: &Ctx<'_>) -> Vec<Undone> {
-    let (state, account) = (ctx.state(), ctx.state().account());
+    let account = ctx.state().account();
     if account.cut_at() == 0 {
         return Vec::new();
     }
@@ -52,32 +55,51 @@ fn returned_guards(ctx: &Ctx<'_>) -> Vec<Undone> {
     });
     let owed = guards.filter_map(|node| {
         let opened = account.opening(node)?.at;
-        let last = state.decisions().iter().rfind(|it| it.element == node && it.revision > opened);
-        let is_owed = match last {
-            Some(it) if it.decision.as_deref().is_none_or(is_yes) => {
-                let standing = state.visits_that_stand().into_iter().map(|it| it.1);
-                let since = Vec::from_iter(standing.filter(|visit| visit.gave > it.revision));
-                interrupted::misses_change(ctx, node, &since)
-            }
-            _ => {
-                opened > account.submitted_at()
-                    || state.lost_say_at(node).is_some_and(|it| it.1 > opened)
-            }
-        };
-        is_owed.then_some((node, opened))
+        let is_open = opened > account.submitted_at() && last_word(ctx, node).is_none();
+        (is_open || has_said_otherwise(ctx, node)).then_some((node, opened))
     });
     owed.collect()
+}
+
+/// The last decision at a node since it opened.
+fn last_word<'c>(ctx: &'c Ctx<'_>, node: ElementIndex) -> Option<&'c Transition> {
+    let opened = ctx.state().account().opening(node)?.at;
+    ctx.state().decisions().iter().rfind(|it| it.element == node && it.revision > opened)
+}
+
+/// True for a guard that has objected, returned the request, or approved another value. Only somebody who is asked
+/// for the first time stands in for it.
+fn has_said_otherwise(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let (state, opened) = (ctx.state(), ctx.state().account().opening(node).map(|it| it.at));
+    !rules_of(ctx, node).guarded.is_empty()
+        && match last_word(ctx, node) {
+            Some(it) if it.decision.as_deref().is_none_or(is_yes) => {
+                let standing = state.visits_that_stand().into_iter().map(|it| it.1);
+                let since = Vec::from_iter(
+                    standing.filter(|visit| visit.number == 1 && visit.gave > it.revision),
+                );
+                interrupted::misses_change(ctx, node, &since)
+            }
+            Some(_) => true,
+            None => state.lost_say_at(node).map(|it| it.1) > opened,
+        }
+}
+
+/// True for an approval beside the flow, and for no clerk's task. Its reject would stop a payment.
+pub(crate) fn may_stop_payment(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let source = ctx.element(node);
+    matches!(source.kind, ElementKind::UserTask(_))
+        && !way::is_plain_task(source)
+        && rules_of(ctx, node).on_reject != OnReject::Line
 }
 
 /// True for a task that guards nothing and needs one yes, if that was the last answer since it opened.
 fn is_settled(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let (state, rules) = (ctx.state(), rules_of(ctx, node));
-    let opened = state.account().opening(node).map_or(u64::MAX, |it| it.at);
-    let last = state.decisions().iter().rfind(|it| it.element == node && it.revision > opened);
     rules.guarded.is_empty()
         && rules.mode == Mode::Any
         && state.ever_added_at(node).next().is_none()
-        && last.is_some_and(|it| it.decision.as_deref().is_none_or(is_yes))
+        && last_word(ctx, node).is_some_and(|it| it.decision.as_deref().is_none_or(is_yes))
 }
 
 /// The debts for those of some nodes that are left out because an event has not come again.
@@ -88,7 +110,12 @@ fn behind(
     had_come: impl Fn(ElementIndex) -> bool,
 ) -> Vec<Entry> {
     let state = ctx.state();
-    undone.retain(|it| way::is_decision(ctx.element(it.0)) && ctx.model.speaks_for_request(it.0));
+    let work = to.and_then(|it| state.branch(it).path.last());
+    let is_payment = work.is_some_and(|it| calls::leads_to_payment(ctx, it.element));
+    undone.retain(|it| {
+        way::is_decision(ctx.element(it.0))
+            && (ctx.model.speaks_for_request(it.0) || (is_payment && may_stop_payment(ctx, it.0)))
+    });
     if undone.is_empty() {
         return Vec::new();
     }
@@ -97,6 +124,7 @@ fn behind(
         let Some(wait) = Wait::of(ctx, event).filter(|it| it.is_in_vain(ctx, to)) else { continue };
         let owed = undone.iter().filter(|(node, id)| {
             wait.leads_to(ctx, *node)
+                && (!wait.is_timer || has_said_otherwise(ctx, *node))
                 && dropped::is_not_asked(ctx, *node)
                 && !state.account().is_passed_over_since(*node, *id)
                 && !waivers::covers(ctx, DebtKind::Decision, *id)
@@ -113,11 +141,13 @@ fn behind(
     found
 }
 
-/// The wait for a message or a signal that can end without it.
+/// The wait for an event that can end without it.
 struct Wait {
     event: ElementIndex,
     /// The activity or event-based gateway that waits. None for the process itself.
     at: Option<ElementIndex>,
+    /// True for a timer that does not interrupt. It starts anew, so it owes only what a guard has said.
+    is_timer: bool,
 }
 
 impl Wait {
@@ -127,18 +157,29 @@ impl Wait {
             let mut before = element.incoming.iter().map(|it| definition.flow(*it).source);
             before.find(|it| matches!(ctx.element(*it).kind, ElementKind::EventBasedGateway { .. }))
         };
+        let is_timer = match &element.kind {
+            ElementKind::BoundaryEvent { interrupting: false, catch, .. } => {
+                times::are_timers(&catch.triggers)
+            }
+            ElementKind::StartEvent(it) => {
+                !it.interrupting && !it.triggers.is_empty() && times::are_timers(&it.triggers)
+            }
+            _ => false,
+        };
         let at = match &element.kind {
-            ElementKind::BoundaryEvent { host, catch, .. } if is_sent(&catch.triggers) => {
+            ElementKind::BoundaryEvent { host, catch, .. }
+                if is_timer || is_sent(&catch.triggers) =>
+            {
                 Some(*host)
             }
-            ElementKind::StartEvent(start) if is_sent(&start.triggers) => {
+            ElementKind::StartEvent(start) if is_timer || is_sent(&start.triggers) => {
                 ctx.element(element.parent?).parent
             }
             ElementKind::CatchEvent(catch) if is_sent(&catch.triggers) => Some(gateway()?),
             ElementKind::ReceiveTask { .. } => Some(gateway()?),
             _ => return None,
         };
-        Some(Self { event, at })
+        Some(Self { event, at, is_timer })
     }
 
     /// True if it has begun again without the event. While it lasts, that holds up only payments and the end.

@@ -1,37 +1,41 @@
-//! Going back undoes no payment that lacks a handler. Whatever has led the flow back, and whichever way it takes then,
-//! only an administrator lets another payment follow, or the request end with other values than were paid.
+//! Going back undoes no payment unless a handler has finished. Whatever has led the flow back, and whichever way it takes
+//! then, only an administrator lets another payment follow, or the request end with other values than were paid.
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Trigger};
 
 use super::recount::Retry;
-use super::{Entry, called, choices, pays, rests, waivers};
-use crate::back::{Held, effects};
+use super::{Entry, Point, called, calls, can_reach, choices, pays, refusals, rests, waivers};
+use crate::back::{Held, Spot, effects};
 use crate::ctx::Ctx;
 use crate::event::{DebtKind, Fate};
-use crate::instance::{Doer, EffectRecord, EffectState, Instance, Transition, VisitId};
+use crate::instance::{
+    Activity, Doer, EffectRecord, EffectState, Instance, Transition, Visit, VisitId,
+};
 use crate::is_yes;
-use crate::key::Key;
+use crate::key::{Key, LocalId};
 
 /// The id of this debt among those of its kind.
 const ID: u64 = 0;
 
 /// The debt of a payment while one that the flow has gone back over stays.
-pub(super) fn before_payment(ctx: &Ctx<'_>, payment: ElementIndex) -> Option<Entry> {
+pub(super) fn before_payment(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    payment: ElementIndex,
+) -> Option<Entry> {
     fn of_callers(ctx: &Ctx<'_>) -> Vec<String> {
-        let read = |it: &Ctx<'_>| [dropped(it), of_callers(it)].concat();
-        ctx.state()
-            .parent()
-            .and_then(|it| called::inside(ctx, it.instance, read))
-            .unwrap_or_default()
+        let read = |it: &Ctx<'_>, call: &Activity| {
+            [dropped(it), repeated(it, call.branch).unwrap_or_default().0, of_callers(it)].concat()
+        };
+        calls::in_caller(ctx, read).unwrap_or_default()
     }
-    let nodes = list([dropped_with_calls(ctx), of_callers(ctx)].concat())?;
-    debt(
-        ctx,
-        payment,
-        format!("{nodes} may have paid before the flow went back, and nothing has undone that"),
-    )
+    let (repeated, since) = repeated(ctx, branch).unwrap_or_default();
+    let nodes = list([dropped_with_calls(ctx), repeated, of_callers(ctx)].concat())?;
+    let reason =
+        format!("{nodes} may have paid before the flow went back, and nothing has undone that");
+    debt(ctx, (payment, since), reason)
 }
 
 /// The debt of an end if the flow has gone back over the last payment, and a guarded value has changed since.
@@ -59,7 +63,7 @@ pub(super) fn before_end(ctx: &Ctx<'_>, end: ElementIndex) -> Option<Entry> {
     let (names, nodes) = (list(names.collect())?, list(nodes)?);
     debt(
         ctx,
-        end,
+        (end, 0),
         format!("{names} has changed since {nodes} paid, and nothing has undone that payment"),
     )
 }
@@ -72,8 +76,9 @@ pub(super) fn is_debt(debt: &Entry) -> bool {
 /// What an administrator can do about one. A skip comes last.
 pub(super) fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
     let (definition, source) = (ctx.model.definition(), ctx.element(debt.element));
+    let refund = "if a refund is under way, resolve this incident after it";
     if !pays(source) {
-        return "settle the difference in the other system, and skip this incident".to_owned();
+        return format!("{refund}; else settle the difference, and skip this incident");
     }
     let next = source.outgoing.iter().map(|it| ctx.element(definition.flow(*it).target));
     // A correction to an end approves nothing.
@@ -83,13 +88,16 @@ pub(super) fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
         }
         _ => "terminate the instance".to_owned(),
     };
-    format!("to pay no more, {without}; to have {} pay all the same, skip this incident", source.id)
+    let id = &source.id;
+    format!(
+        "{refund}; to pay no more, {without}; to have {id} pay all the same, skip this incident"
+    )
 }
 
-/// None if it was waived since the flow last went back.
-fn debt(ctx: &Ctx<'_>, at: ElementIndex, reason: String) -> Option<Entry> {
+/// None if it was waived since a revision, and since the flow last went back.
+fn debt(ctx: &Ctx<'_>, (at, since): (ElementIndex, u64), reason: String) -> Option<Entry> {
     let account = ctx.state().account();
-    let is_waived = account.waived_at(DebtKind::Check, ID) > Some(account.cut_at())
+    let is_waived = account.waived_at(DebtKind::Check, ID) > Some(account.cut_at().max(since))
         && waivers::covers(ctx, DebtKind::Check, ID);
     let entry = Entry::without_visit(DebtKind::Check, ctx.state(), at, ID);
     (!is_waived).then_some(Entry { reason: Some(reason), retry: Some(Retry::Impossible), ..entry })
@@ -115,6 +123,66 @@ fn dropped(ctx: &Ctx<'_>) -> Vec<String> {
     jobs.chain(of_people(ctx).filter(|it| it.undone.is_some()).map(|it| id(ctx, it))).collect()
 }
 
+/// The nodes that have paid at the last visit of the element where a branch is, if lines lead there again because
+/// something has gone wrong. Other rounds of a loop are for other things, such as the next instalment. With them comes
+/// the revision of that visit.
+fn repeated(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
+    let state = ctx.state();
+    let now = state.branch(branch).path.last().filter(|it| it.number > 1)?;
+    let way = Vec::from_iter(state.way().into_iter().map(|(branch, index)| Spot { branch, index }));
+    let mut earlier = way.clone();
+    earlier.retain(|spot| {
+        let it = spot.visit(state);
+        it.element == now.element
+            && it.number < now.number
+            && !state.is_of_another_run(spot.branch, branch)
+            && it.region.is_none_or(|it| !state.region(it).open)
+    });
+    let last = earlier.iter().copied().max_by_key(|it| it.visit(state).number)?;
+    let region_of = |it: &Spot| state.branch(it.branch).region;
+    let is_run = state.region(region_of(&last)).element == Some(now.element);
+    earlier.retain(|it| *it == last || (is_run && region_of(it) == region_of(&last)));
+    let at = last.visit(state).gave;
+    let since = Vec::from_iter(way.iter().map(|it| it.visit(state)).filter(|it| it.gave > at));
+    let has_failed = has_setback(ctx, now.element, &since);
+    let paid = earlier.iter().map(|it| it.visit(state)).flat_map(|visit| {
+        let record = state.effects().get((visit.element, visit.number));
+        let has_no_answer = record.is_some_and(|it| matches!(it.state, EffectState::Lost(_)));
+        let work = record.map(|it| made(ctx, (visit.element, visit.number), it));
+        let own =
+            of_people(ctx).filter(|it| visit.decided.iter().any(|own| own.revision == it.revision));
+        let nodes = work.into_iter().flatten().chain(own.map(|it| id(ctx, it)));
+        nodes.filter(move |_| has_failed || has_no_answer)
+    });
+    Some((Vec::from_iter(paid), at)).filter(|it| !it.0.is_empty())
+}
+
+/// True if one of these visits lies behind a payment, and has led back to it by a line for rework, or by a way that only
+/// a refusal or an error takes.
+fn has_setback(ctx: &Ctx<'_>, payment: ElementIndex, since: &[&Visit]) -> bool {
+    let definition = ctx.model.definition();
+    let before = can_reach(definition, definition.start.map(Point::In), Some(payment));
+    let is_only_way = |first: ElementIndex| {
+        first == payment
+            || !can_reach(definition, [Point::Out(payment)], Some(first))
+                .contains(&Point::In(payment))
+    };
+    let mut behind =
+        since.iter().enumerate().filter(|it| !before.contains(&Point::Out(it.1.element)));
+    behind.any(|(at, visit)| {
+        let source = ctx.element(visit.element);
+        let taken = visit.decision.as_ref().map_or(&source.outgoing, |it| &it.flows);
+        let is_error = matches!(&source.kind, ElementKind::BoundaryEvent { catch, .. }
+            if catch.triggers.iter().any(|it| matches!(it, Trigger::Error(_))));
+        let choice = since[at..].iter().find_map(|it| it.decision.as_ref());
+        let mut chosen = choice.into_iter().flat_map(|it| &it.flows);
+        taken.iter().any(|it| definition.flow(*it).rework)
+            || (is_error && is_only_way(visit.element))
+            || (refusals::is_refused(ctx, visit)
+                && chosen.any(|it| is_only_way(definition.flow(*it).target)))
+    })
+}
+
 fn dropped_with_calls(ctx: &Ctx<'_>) -> Vec<String> {
     let calls = called::instances(ctx).into_iter();
     let inside = calls.filter_map(|it| called::inside(ctx, it.0, dropped_with_calls));
@@ -138,7 +206,14 @@ fn made(ctx: &Ctx<'_>, visit: VisitId, record: &EffectRecord) -> Vec<String> {
         Doer::Call(..) => record.state == EffectState::Done,
         Doer::Instance => false,
     };
-    inside.chain((has_paid && pays(source)).then(|| source.id.clone())).collect()
+    inside
+        .chain(
+            (has_paid
+                && ctx.model.around(visit.0).any(|it| pays(ctx.element(it)))
+                && source.extras().pays != Some(false))
+            .then(|| source.id.clone()),
+        )
+        .collect()
 }
 
 /// The decisions by which people have paid, unless a handler undoes that. Whom they have added only approves.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::target::Spot;
-use super::{leave, set_aside, undo};
+use super::{leave, rules_of, set_aside, undo};
 use crate::account::weight::{self, Weight};
 use crate::account::{Point, called, calls, choices, is_over, lost_events, still_to_come};
 use crate::ctx::Ctx;
@@ -63,21 +63,38 @@ pub(super) fn lost_say(ctx: &Ctx<'_>, to: Spot) -> Option<ElementIndex> {
     state.branches().values().find(|it| it.beside.is_some())?;
     let undone = leave::visits_from(state, to.branch, to.index);
     let own = undone.len();
-    let comes_from_outside = |branch: LocalId| {
-        let firsts = state
-            .branches_around(branch)
-            .map(|it| state.branch(it))
-            .filter(|it| it.beside.is_some());
-        firsts.filter_map(|it| it.path.first()).any(|it| {
-            matches!(&ctx.element(it.element).kind, ElementKind::BoundaryEvent { catch, .. }
-                if lost_events::is_sent(&catch.triggers))
-        })
-    };
     let is_lost = |spot: &Spot| {
         holds_request(ctx, *spot)
-            || (comes_from_outside(spot.branch) && leads_to_decider(ctx, *spot))
+            || (comes_from_outside(ctx, spot.branch) && leads_to_decider(ctx, *spot))
     };
     with(state, undone).into_iter().skip(own).find(is_lost).map(|it| it.visit(state).element)
+}
+
+/// The same for a retract. Nor does that take the open work of a guard whom a timer has called in, or of an approver behind a
+/// message who could still stop the payment.
+pub(super) fn lost_by_retract(ctx: &Ctx<'_>, to: Spot) -> Option<ElementIndex> {
+    let (state, undone) = (ctx.state(), leave::visits_from(ctx.state(), to.branch, to.index));
+    let own = undone.len();
+    let is_lost = |spot: &Spot| {
+        let node = spot.visit(state).element;
+        let may_object = || {
+            comes_from_outside(ctx, spot.branch)
+                && lost_events::may_stop_payment(ctx, node)
+                && choices::all(ctx).any(|it| calls::leads_to_payment(ctx, it))
+        };
+        !is_over(state, *spot) && (!rules_of(ctx, node).guarded.is_empty() || may_object())
+    };
+    let mut beside = with(state, undone).into_iter().skip(own);
+    lost_say(ctx, to).or_else(|| beside.find(is_lost).map(|it| it.visit(state).element))
+}
+
+/// True for a branch that a message or a signal has started.
+fn comes_from_outside(ctx: &Ctx<'_>, branch: LocalId) -> bool {
+    let around = ctx.state().branches_around(branch).map(|it| ctx.state().branch(it));
+    around.filter(|it| it.beside.is_some()).filter_map(|it| it.path.first()).any(|it| {
+        matches!(&ctx.element(it.element).kind, ElementKind::BoundaryEvent { catch, .. }
+            if lost_events::is_sent(&catch.triggers))
+    })
 }
 
 /// True if going straight back from a visit would jump over an activity whose event has given somebody a say. The

@@ -70,7 +70,7 @@ fn since(ctx: &Ctx<'_>, spot: Spot, reading_counts: bool) -> Option<String> {
     };
     let found = passed.or_else(joined).or_else(parts).or_else(happened);
     found.or_else(|| worked_beside(ctx, spot, reading_counts)).or_else(|| {
-        let node = event_branches::lost_say(ctx, spot)?;
+        let node = event_branches::lost_by_retract(ctx, spot)?;
         Some(format!("that would undo {}, which an event has led to", ctx.element(node).id))
     })
 }

@@ -137,7 +137,7 @@ fn a_flag_does_not_choose_a_process_without_the_guard() {
 
 #[test]
 fn the_called_process_does_not_pay_before_the_stop_and_an_administrator_can_end_it() {
-    let called = asks_if("done != true").replace("end e", "job e pays=true -> z\nend z");
+    let called = asks_if("done != true").replace("end e", "job e -> z\nend z");
     for asks in [true, false] {
         let mut family = Family::of(&reviewed(&call("child", ""), "c"), &called);
         family.members[0].may_stop = true;

@@ -190,3 +190,40 @@ fn a_guard_behind_a_message_who_returns_the_request_sees_it_again() {
     family.caller(&format!("reroute to=q {ADMIN}; complete q user=law; complete z user=zed"));
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_guard_behind_a_timer_is_owed_for_a_value_that_it_has_not_approved() {
+    let back = "complete a user=max; return z user=zed to=a; complete a user=max";
+    for (law, change, wanted) in [
+        ("complete q user=law; ", " $amount=9000", LOST),
+        ("complete q user=law; ", "", "pay"),
+        ("", " $amount=9000", "pay"),
+    ] {
+        let mut family = beside("duration=PT1H", LAW);
+        family.members[0].may_stop = true;
+        family.caller(&format!("wait 3600000; {law}{back}{change}; complete z user=zed"));
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
+fn no_retract_takes_the_task_of_a_guard_or_of_an_objection() {
+    for (event, law, comes, is_refused) in [
+        ("duration=PT1H", LAW, "wait 3600000", true),
+        ("duration=PT1H", "user q who=law", "wait 3600000", false),
+        ("message=m", "user q who=law", "message m", true),
+    ] {
+        let mut family = beside(event, law);
+        let printed = family.caller(&format!("{comes}; complete a user=max; retract a user=max"));
+        assert_eq!(printed.contains("RETRACT_NOT_POSSIBLE"), is_refused, "{event} {law}");
+    }
+}
+
+#[test]
+fn a_change_drops_no_open_objection_before_a_payment() {
+    let mut family = beside("message=m", "user q who=law");
+    family.members[0].may_stop = true;
+    family.caller("message m; complete a user=max $iban=B; complete f user=fay");
+    family.caller("complete z user=zed");
+    says(&family.state(), LOST);
+}

@@ -80,8 +80,7 @@ fn a_call_that_is_made_again_does_not_pay_again() {
     let mut family = approved(&process, &format!("start s -> pay\n{JOB} -> e\nend e"));
     family.child("complete-job pay");
     family.caller("return b user=bob to=a; complete a user=cfo");
-    let incidents = family.members[2].instance.incidents();
-    says(&incidents.values().next().expect("it has stopped").message, PAID);
+    says(&stop_in_call(&family), PAID);
 }
 
 #[test]
@@ -123,4 +122,101 @@ fn a_handler_that_does_not_run_refunds_nothing() {
         family.caller(&format!("{pays}; complete b user=bob $again=true; complete a user=cfo"));
         says(&family.state(), PAID);
     }
+}
+
+/// The reason why the newest called instance has stopped.
+fn stop_in_call(family: &Family) -> String {
+    let incidents = family.members.last().expect("it has members").instance.incidents();
+    incidents.values().map(|it| it.message.clone()).collect()
+}
+
+#[test]
+fn a_refund_in_a_call_counts_once_it_is_done() {
+    let called = format!(
+        "start s -> pay\n{JOB} -> e\nend e\nboundary u on=pay compensate=refund\njob refund undoes"
+    );
+    let mut family = approved(&format!("{CFO} -> c\nCALL\nflow c -> b\n{BOB}"), &called);
+    family.child("complete-job pay");
+    family.caller("return b user=bob to=a; complete a user=cfo");
+    says(&stop_in_call(&family), PAID);
+    family.run(1, "complete-job refund");
+    let incident = family.members[2].instance.incidents().keys().next().unwrap().0;
+    says(&family.child(&format!("resolve #{incident}")), "offer jobs pay");
+}
+
+#[test]
+fn a_line_back_pays_again_only_if_nothing_has_gone_wrong() {
+    let back = |line: &str| format!("user b who=bob -> x\nxor x -> a [= {line}, e default");
+    for (behind, acts, stops) in [
+        (
+            back("decision = \"reject\"]"),
+            "complete-job pay; complete b user=bob decision=reject",
+            true,
+        ),
+        (back("more = true]"), "complete-job pay; complete b user=bob $more=true", false),
+        (
+            "job b -> e\nboundary t on=b error=E -> a".into(),
+            "complete-job pay; error b code=E",
+            true,
+        ),
+        (
+            "job b -> e\nboundary t on=pay error=E -> a".into(),
+            "activate pay; error pay code=E",
+            false,
+        ),
+        (
+            "job b -> e\nboundary t on=pay duration=PT1S -> a".into(),
+            "activate pay; wait 1000",
+            true,
+        ),
+    ] {
+        let mut family = approved(&format!("{CFO} -> pay\n{JOB} -> b\n{behind}\nend e"), IDLE);
+        family.caller(&format!("{acts}; complete a user=cfo"));
+        assert_eq!(family.state().contains(PAID), stops, "{behind}");
+        if stops {
+            says(&family.caller(&format!("mend #{} {SKIP}", family.incident())), "offer jobs pay");
+        }
+    }
+}
+
+#[test]
+fn a_declined_item_does_not_have_the_others_paid_again() {
+    let process = format!(
+        "{CFO} -> pay\n<serviceTask id=\"pay\" quorate:jobType=\"pay\" quorate:pays=\"true\">\
+        <multiInstanceLoopCharacteristics isSequential=\"true\"><loopCardinality>2</loopCardinality>\
+        </multiInstanceLoopCharacteristics></serviceTask>\nflow pay -> e\nboundary t on=pay error=E -> a\nend e"
+    );
+    let mut family = approved(&process, IDLE);
+    family.caller("complete-job pay; error pay code=E; complete a user=cfo");
+    says(&family.state(), PAID);
+}
+
+#[test]
+fn a_running_call_pays_nothing_past_a_refusal_of_its_caller() {
+    let called = format!("start s -> w\nuser w who=tom -> pay\n{JOB} -> e\nend e");
+    let beside =
+        "task f -> c\nflow c -> e\nboundary m on=c message=m keep -> b\nuser b who=bob -> e";
+    let at_join = "and f -> c, b\nflow c -> j\nuser b who=bob -> j\nand j -> x
+        xor x -> no [= decisions.b = \"reject\"], e default\nend no outcome=no rejected";
+    for (shape, first) in [(beside, "message m; "), (at_join, "")] {
+        for (word, stops) in [("reject", true), ("approve", false)] {
+            let mut family =
+                approved(&format!("{CFO} -> f\nCALL\n{shape}\nend e outcome=e"), &called);
+            family.caller(&format!("{first}complete b user=bob decision={word}"));
+            family.child("complete w user=tom");
+            assert_eq!(stop_in_call(&family).contains("has a refusal"), stops, "{shape}");
+        }
+    }
+}
+
+#[test]
+fn an_error_that_was_mended_holds_up_no_instalment() {
+    let process = format!(
+        "{CFO} -> pay\n{JOB} -> book\njob book -> x\nboundary t on=book error=E -> fix
+        user fix assignee=kim -> book\nxor x -> pay [= more = true], e default\nend e"
+    );
+    let mut family = approved(&process, IDLE);
+    family.caller("complete-job pay; error book code=E; complete fix user=kim");
+    family.caller("complete-job book $more=true");
+    assert_eq!(family.state(), "pay");
 }

@@ -6,7 +6,6 @@ use super::{family, is_writable};
 use crate::back::Held;
 use crate::ctx::Ctx;
 use crate::element::compensation::{has_own_handler, still_to_undo};
-use crate::event::Fate;
 use crate::instance::{Doer, EffectRecord, EffectState, Instance, VisitId};
 use crate::model::Model;
 
@@ -24,14 +23,13 @@ pub(super) fn undone_with(model: &Model, state: &Instance, visit: VisitId) -> Op
     around.chain([visit]).find(can_be_undone)
 }
 
-/// True if a handler has undone the work of a visit or of a sub-process around it, or is about to.
+/// True if a handler has undone the work of a visit or of a sub-process around it, and has finished.
 pub(crate) fn is_undone(ctx: &Ctx<'_>, visit: VisitId) -> bool {
     let effects = ctx.state().effects();
     let around = effects.get(visit).into_iter().flat_map(|it| it.within.iter().copied());
-    around.chain([visit]).filter_map(|it| Some((it.0, effects.get(it)?))).any(|(element, it)| {
-        // A call without a handler has that fate too: it leaves the undoing to the called instance.
-        matches!(it.state, EffectState::Undone | EffectState::Awaited)
-            || (it.fate == Some(Fate::Undone) && has_own_handler(ctx.model, element))
+    around.chain([visit]).any(|visit| {
+        effects.get(visit).is_some_and(|it| it.state == EffectState::Undone)
+            && effects.undoing().values().all(|it| it.of != visit)
     })
 }
 
