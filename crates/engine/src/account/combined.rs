@@ -4,7 +4,7 @@
 //! variable stands for a decision.
 
 mod answers;
-mod appeals;
+pub(super) mod appeals;
 pub(crate) mod call_words;
 mod counts;
 mod grounds;

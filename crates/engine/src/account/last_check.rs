@@ -112,6 +112,7 @@ fn approvals_missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -
         beside.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
         found.extend(beside);
         found.extend(elsewhere::of_callers(ctx, branch));
+        found.extend(combined::appeals::unheard_in_call(ctx));
     }
     found.retain(|it| super::concerns_handler(ctx.state(), branch, it));
     if found.is_empty() {

@@ -261,3 +261,29 @@ fn an_approver_who_follows_anyway_overrules_no_undone_reject() {
         }
     }
 }
+
+#[test]
+fn an_appeal_in_a_call_is_heard_by_a_person() {
+    let caller =
+        "start s -> a\nuser a who=ann -> x\nxor x -> c [= decision = \"reject\"], pay default
+        CALL\nflow c -> pay\njob pay pays=true -> e\nend e";
+    let by_deadline = "user k who=cfo deadline=PT1H/pass -> n";
+    let skipped = "user k assignee=ines -> l\nuser l who=cfo +autoSkip==amount<500 -> n";
+    for (tasks, act, stops) in [
+        (by_deadline, "wait 3600000", true),
+        (by_deadline, "complete k user=cfo", false),
+        (skipped, "complete k user=ines", true),
+    ] {
+        for behind in ["end n", "job n pays=true -> e\nend e"] {
+            let mut family = Family::start(caller, &format!("start s -> k\n{tasks}\n{behind}"));
+            family.members[0].may_stop = true;
+            family.caller("complete a user=ann decision=reject");
+            family.child(act);
+            let mut incidents =
+                family.members.iter().flat_map(|it| it.instance.incidents().values());
+            let has_stopped =
+                incidents.any(|it| it.message.contains("the refusal at a has led to"));
+            assert_eq!(has_stopped, stops, "{tasks} {behind}");
+        }
+    }
+}

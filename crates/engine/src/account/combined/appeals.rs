@@ -17,7 +17,7 @@ use crate::account::{
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::event::Automatic;
-use crate::instance::Visit;
+use crate::instance::{Activity, Visit};
 use crate::{is_refusal, people};
 
 /// The debt of a task that has passed without asking anybody, if only a refusal has led there, and the flow has come
@@ -85,14 +85,9 @@ fn lines_that_escalate(ctx: &Ctx<'_>, said: Spot, to: &Visit) -> Option<Spot> {
 
 /// True for a task that has asked nobody, or a call with only such tasks.
 fn is_passed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let has_only_such = |there: &Ctx<'_>| {
-        let mut tasks = said::standing(there);
-        tasks.retain(|it| way::is_decision(there.element(it.element)));
-        !tasks.is_empty() && tasks.iter().all(|it| is_passed(there, it))
-    };
     let source = ctx.element(visit.element);
     if let Some(child) = visit.called.last() {
-        return called::inside(ctx, *child, has_only_such) == Some(true);
+        return called::inside(ctx, *child, |it| has_only(it, is_passed)) == Some(true);
     }
     let runs = || ctx.state().visits_in(Vec::from_iter(visit.region));
     let has_no_run =
@@ -103,8 +98,58 @@ fn is_passed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
         && (matches!(said::by_task(ctx, visit), None | Some(Said::Skipped)) || has_no_run())
 }
 
-/// True for a task that a deadline has approved, and no person.
+/// True if an instance has a task of such a kind, and all others have asked nobody or have only prepared it.
+fn has_only(ctx: &Ctx<'_>, is_such: fn(&Ctx<'_>, &Visit) -> bool) -> bool {
+    let mut tasks = said::standing(ctx);
+    tasks.retain(|it| {
+        way::is_decision(ctx.element(it.element))
+            && (it.left > 0 || it.done.is_some() || !it.called.is_empty())
+    });
+    let last = tasks.iter().filter(|it| is_such(ctx, it)).max_by_key(|it| it.gave);
+    last.is_some_and(|last| {
+        tasks.iter().all(|it| is_such(ctx, it) || is_passed(ctx, it) || prepares(ctx, it, last))
+    })
+}
+
+/// The initiator appeals, and a task without a word before the passed one only prepares that.
+fn prepares(ctx: &Ctx<'_>, visit: &Visit, passed: &Visit) -> bool {
+    people::is_submission(ctx, visit.element)
+        || (visit.gave <= passed.gave
+            && visit.decided.iter().all(|it| it.decision.is_none())
+            && way::is_unmarked(ctx.element(visit.element)))
+}
+
+/// The debt of a payment in a call to which only a refusal has led, if nobody in that call has decided.
+pub(in crate::account) fn unheard_in_call(ctx: &Ctx<'_>) -> Option<Entry> {
+    ctx.state()
+        .parent()
+        .filter(|_| has_only(ctx, is_passed) || has_only(ctx, is_passed_by_deadline))?;
+    let refused = |caller: &Ctx<'_>, call: &Activity| {
+        let (state, definition) = (caller.state(), caller.model.definition());
+        let visit = state.branch(call.branch).path.last()?;
+        let mut way = way::current(definition, state, Some(call.branch)).into_iter();
+        let found = way.find(|it| {
+            refusals::lines_that_read(caller, *it)
+                .is_some_and(|lines| is_unheard(caller, *it, lines, visit))
+        })?;
+        can_approve(definition, Point::In(call.element), None)
+            .then(|| caller.element(found.visit(state).element).id.clone())
+    };
+    let refused = calls::in_caller(ctx, refused).flatten()?;
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let last = way::current(definition, state, None).into_iter().rfind(|it| {
+        is_passed(ctx, it.visit(state)) || is_passed_by_deadline(ctx, it.visit(state))
+    })?;
+    let told =
+        format!("the refusal at {refused} has led to this process, and nobody has decided in it");
+    unread(ctx, last, Vec::new(), told, Some(Retry::Impossible))
+}
+
+/// True for a task that a deadline has approved, and no person, or a call with only such tasks.
 fn is_passed_by_deadline(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    if let Some(child) = visit.called.last() {
+        return called::inside(ctx, *child, |it| has_only(it, is_passed_by_deadline)) == Some(true);
+    }
     visit.done.iter().any(|it| it.automatic == Some(Automatic::Deadline))
         && visit.decided.is_empty()
         && ctx.state().decision_at(visit).is_none_or(words::is_yes)
@@ -134,14 +179,15 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
     appeals.retain(|it| spares(*it) && (*it == passed.element || !ordinary.contains(it)));
     let later = way::since(definition, state, lines);
     let ahead = behind(tokens(state).into_iter().map(|it| it.1).collect());
-    // The initiator appeals, and a task without a word before the passed one only prepares that.
     let has_decided = |it: &&Visit| {
-        let has_word = it.decided.iter().any(|it| it.decision.is_some());
         appeals.contains(&it.element)
-            && !(is_passed(ctx, it) || is_passed_by_deadline(ctx, it))
-            && !people::is_submission(ctx, it.element)
-            && (it.gave > passed.gave || has_word || !way::is_unmarked(ctx.element(it.element)))
+            && it.gave != passed.gave
+            && !(is_passed(ctx, it) || is_passed_by_deadline(ctx, it) || prepares(ctx, it, passed))
     };
+    // An open call asks about a payment of its own.
+    let is_paying = passed.left == 0
+        && matches!(ctx.element(passed.element).kind, ElementKind::CallActivity(_))
+        && passed.called.is_empty();
     let is_for_want_of_people = passed
         .done
         .iter()
@@ -178,6 +224,7 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
         && !(ordinary.contains(&passed.element) && is_of_next_round)
         && appeals.contains(&passed.element)
         && !later.iter().any(has_decided)
-        && appeals.is_disjoint(&ahead)
-        && later.iter().filter(|it| it.gave > passed.gave).any(is_approved)
+        && (is_paying
+            || (appeals.is_disjoint(&ahead)
+                && later.iter().filter(|it| it.gave > passed.gave).any(is_approved)))
 }
