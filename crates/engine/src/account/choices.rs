@@ -527,7 +527,7 @@ pub(crate) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> + use<> {
 }
 
 /// True for a task that guards something, or a call of a process with such a task.
-pub(super) fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+pub(crate) fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     match ctx.element(element).kind {
         ElementKind::UserTask(_) => !rules_of(ctx, element).guarded.is_empty(),
         _ => calls::has_guards_below(ctx, element),

@@ -83,10 +83,12 @@ fn followed(ctx: &Ctx<'_>) -> BTreeSet<Arc<str>> {
 /// nothing alone, but they may choose who decides about the new values.
 fn loose_sources(ctx: &Ctx<'_>, followed: &BTreeSet<Arc<str>>) -> BTreeSet<Arc<str>> {
     let all = ctx.state().account().changes_since(0).flat_map(|it| &it.before).map(|it| &it.0);
-    let loose = all.filter(|name| {
-        !followed.contains(*name)
-            && followed.iter().any(|it| turned::has_come_by_then(ctx, name, it))
-            && ctx.model.made_of(name).iter().any(|it| **it != ***name)
+    let is_guarded =
+        |name: &str| ctx.model.made_of(name).iter().any(|it| choices::is_guarded(ctx, it));
+    let loose = BTreeSet::from_iter(all).into_iter().filter(|name| {
+        ctx.model.made_of(name).iter().any(|it| **it != ***name)
+            && !is_guarded(name)
+            && followed.iter().any(|it| is_guarded(it) && turned::has_come_by_then(ctx, name, it))
             && turned::handed_on_at(ctx, name).is_none()
     });
     loose.cloned().collect()

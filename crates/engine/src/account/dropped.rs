@@ -16,7 +16,8 @@ use expr::Value;
 use super::objections::{self, Called};
 use super::recount::Retry;
 use super::{
-    Entry, Point, called, calls, can_reach, choices, rests, still_to_come, tokens, waivers,
+    Entry, Point, by_people, called, calls, can_reach, choices, rests, still_to_come, tokens,
+    waivers,
 };
 use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_going_back, is_retracted, is_undone_by_engine, refuses};
@@ -25,7 +26,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::event::{Automatic, BackKind, DebtKind, UndoneBy};
-use crate::instance::{Change, Instance, Transition, Visit};
+use crate::instance::{Instance, Transition, Visit};
 use crate::{model, people};
 use reasons::{
     author, author_or_callers, firm_changes, is_firm, is_turned_by, reasons, reasons_since,
@@ -271,10 +272,12 @@ fn opened_at(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> u64 {
 fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<str>> {
     let (state, opened) = (ctx.state(), opened_at(ctx, node, say));
     let changes = state.account().changes_at(opened).take_while(|it| it.0 < say.undone_at);
-    let is_loose =
-        |it: &Change| it.is_by_person() && it.writer.as_ref().is_none_or(|it| !it.is_submit);
-    let written = changes.filter(|it| is_loose(it.1)).flat_map(|it| &it.1.before);
-    let written = BTreeSet::from_iter(written.map(|it| &it.0));
+    let loose =
+        changes.map(|it| it.1).filter(|it| it.writer.as_ref().is_none_or(|it| !it.is_submit));
+    let written = loose.flat_map(|change| {
+        change.before.iter().map(|it| &it.0).filter(|name| by_people::is_theirs(ctx, change, name))
+    });
+    let written = BTreeSet::from_iter(written);
     let since = |at| rests::changed(state, Instance::ROOT_BRANCH, at, 0);
     let changed = since(opened).into_iter().chain(since(say.undone_at));
     changed.filter(|it| !it.is_by_submit && written.contains(&it.name)).map(|it| it.name).collect()

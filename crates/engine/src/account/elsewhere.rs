@@ -12,7 +12,7 @@ use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 use super::way::is_decision;
 use super::{
     Entry, Point, called, calls, can_approve, can_reach, choices, has_effect, interrupted,
-    refusals, rests, still_to_come, tokens, unfinished_calls, waivers, way,
+    objections, refusals, rests, still_to_come, tokens, unfinished_calls, waivers, way,
 };
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -117,7 +117,8 @@ fn undecided_calls(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
     let state = ctx.state();
     let is_undecided = |there: &Ctx<'_>| {
         let has_lost = |it: (ElementIndex, (u32, u64))| has_not_passed(there, it.0, it.1.0);
-        !refusals::standing(there, None).is_empty()
+        !refusals::unsettled(there).is_empty()
+            || reworked(there).next().is_some()
             || asked_again(there).next().is_some()
             || there.state().lost_says().any(has_lost)
             || !undecided_calls(there, Instance::ROOT_BRANCH).is_empty()
@@ -189,6 +190,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
     nodes.extend(undone(ctx, branch, element));
     nodes.extend(second_walk(ctx, branch, element));
+    nodes.extend(reworked(ctx).filter(|_| calls::leads_to_payment(ctx, element)));
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
     let counts = |it: &ElementIndex| {
         ctx.model.speaks_for_request(*it) || calls::leads_to_payment(ctx, element)
@@ -320,6 +322,14 @@ fn undone(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<ElementInde
     state.lost_says().filter(is_awaited).map(|it| it.0).collect()
 }
 
+/// The nodes whose refusal a line for rework has taken off the path, and that have not decided since.
+fn reworked(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
+    let all = ctx.state().account().has_refusal().then(|| choices::all(ctx));
+    all.into_iter()
+        .flatten()
+        .filter(|it| objections::is_being_reworked(ctx, *it) && ctx.model.speaks_for_request(*it))
+}
+
 /// The nodes behind an undone say that a payment waits for too, if the first walk has set it off by an event. The
 /// second may take another way: to the guard of a new value, or to whoever a refusal leads to.
 fn second_walk(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<ElementIndex> {
@@ -421,6 +431,7 @@ pub(super) fn may_hold_up(ctx: &Ctx<'_>) -> bool {
     };
     asked_again(ctx).next().is_some()
         || ctx.state().lost_says().next().is_some()
+        || reworked(ctx).next().is_some()
         || !ctx.state().kept().is_empty()
         || (ctx.state().account().may_have_refusal() && has_refusal())
 }

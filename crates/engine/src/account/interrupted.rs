@@ -190,7 +190,8 @@ pub(super) fn has_approved(ctx: &Ctx<'_>, visit: &Visit) -> bool {
 /// is waited for from the beginning. Unless something is paid, only the say of a node that guards counts.
 fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<ElementIndex> {
     let (state, own) = (ctx.state(), visits_in(ctx, it.region, it.at));
-    let all = state.visits_that_stand();
+    let (all, current) =
+        (state.visits_that_stand(), way::current(ctx.model.definition(), state, None));
     let is_date = it.triggers.iter().any(|it| matches!(it, Trigger::Timer(Timer::Date(_))));
     let began = if is_date { 0 } else { own.iter().map(|it| it.gave).fold(it.since, u64::min) };
     let is_owed = |node: &ElementIndex| {
@@ -198,7 +199,10 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         let decided = visits.filter(|it| it.done.is_some() || !it.called.is_empty());
         let last = decided.max_by_key(|it| it.number);
         let is_meanwhile = |at: u64| (began..=it.at).contains(&at);
-        last.is_some_and(|last| refusals::is_refused(ctx, last) && is_meanwhile(last.gave))
+        let is_refused = |it: &Visit| has_refused(ctx, it) && is_meanwhile(it.gave);
+        let mut runs = current.iter().map(|it| it.visit(state)).filter(|it| it.element == *node);
+        last.is_some_and(is_refused)
+            || (is_paid && (runs.any(is_refused) || objections::is_being_reworked(ctx, *node)))
             || is_owed_in_call(ctx, it, *node, is_paid)
             || (is_paid && open_votes::has_reject(ctx, *node, it.at))
             || (is_paid && !objections::unanswered_at(ctx, *node).is_empty())
@@ -221,6 +225,15 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     ahead.extend(it.element.filter(|node| is_owed_in_call(ctx, it, *node, is_paid)));
     ahead.extend(cut_appeals::of(ctx, it).iter().map(|it| it.visit(state).element));
     ahead.into_iter().filter(decides).filter(is_owed).filter(still_counts).collect()
+}
+
+/// True for a refused task or a rejected call.
+fn has_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    refusals::is_refused(ctx, visit)
+        || visit
+            .called
+            .last()
+            .is_some_and(|it| called::inside(ctx, *it, called::is_rejected) == Some(true))
 }
 
 fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
@@ -390,12 +403,17 @@ fn unapproved_since<'c>(
     .then_some(own)
 }
 
-/// True for a task that follows a visit anyway. It overrules no refusal, and without rules of approval it does not stand
+/// True for a task that follows a visit anyway, or lies in another branch. It overrules no refusal, and without rules of approval it does not stand
 /// in for a guard.
 fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex, is_against_refusal: bool) -> bool {
     let from = Point::Out(behind.visit(ctx.state()).element);
+    let is_behind = || {
+        let own = [Point::In(from.element())];
+        way::can_reach(ctx.model.definition(), own, None).contains(&Point::In(task))
+    };
     (is_against_refusal || (is_clerks(ctx, task) && calls::has_guards(ctx)))
-        && without_events(ctx, [from]).contains(&Point::In(task))
+        && (without_events(ctx, [from]).contains(&Point::In(task))
+            || (is_against_refusal && !is_behind()))
 }
 
 /// True if a node guards a value that has changed, and nobody who has approved at these visits does.
@@ -477,6 +495,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let is_refused = |node| {
         has_lost_final_refusal(ctx, node)
             || is_appealed(node)
+            || objections::is_being_reworked(ctx, node)
             || (open_votes::has_reject(ctx, node, found.at) && !has_approver())
     };
     nodes.retain(|node| {

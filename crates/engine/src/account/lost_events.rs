@@ -7,13 +7,14 @@ use bpmn::{ElementIndex, ElementKind, Mode, OnReject, Trigger};
 use super::dropped::{self, OF_EARLIER_CALL};
 use super::recount::Retry;
 use super::{
-    Entry, Point, calls, can_approve, can_reach, choices, interrupted, times, waivers, way,
+    Entry, Point, called, calls, can_approve, can_reach, choices, interrupted, rests, times,
+    waivers, way,
 };
 use crate::approval::earlier_call::{self, Shared};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
-use crate::event::DebtKind;
-use crate::instance::Transition;
+use crate::event::{Cause, DebtKind};
+use crate::instance::{Doer, EffectState, Instance};
 use crate::is_yes;
 use crate::key::LocalId;
 
@@ -27,7 +28,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         let opened = account.opening(node).map(|it| it.at);
         Some((node, opened.filter(|it| *it > account.submitted_at())?))
     });
-    let undone = undone.chain(returned_guards(ctx)).collect();
+    let undone = undone.chain(returned_guards(ctx)).chain(not_reached(ctx)).collect();
     let mut found = behind(ctx, to, undone, |event| state.visits(event) > 0);
     let of_earlier_call = |there: &Ctx<'_>, shared: Shared| {
         let visited = |here: ElementIndex| {
@@ -41,6 +42,29 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     found
 }
 
+/// The approvers whom an event was sure to lead to, if its own change has sent the flow back before they were asked.
+fn not_reached(ctx: &Ctx<'_>) -> Vec<Undone> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let account = state.account();
+    if !account.went_back_by_itself() {
+        return Vec::new();
+    }
+    let events =
+        choices::all(ctx).filter(|it| state.visits(*it) > 0 && Wait::of(ctx, *it).is_some());
+    let events = Vec::from_iter(events);
+    let nodes = choices::all(ctx).filter(|node| {
+        let source = ctx.element(*node);
+        way::is_decision(source)
+            && !way::is_unmarked(source)
+            && account.opening(*node).is_none()
+            && events.iter().any(|it| {
+                !can_approve(definition, Point::Out(*it), Some(*node))
+                    && can_approve(definition, Point::Out(*it), None)
+            })
+    });
+    nodes.map(|it| (it, account.cut_at())).collect()
+}
+
 /// The guards that people have undone, unless their yes holds, or a new submit has come before they said anything.
 fn returned_guards(ctx: &Ctx<'_>) -> Vec<Undone> {
     let account = ctx.state().account();
@@ -48,39 +72,52 @@ fn returned_guards(ctx: &Ctx<'_>) -> Vec<Undone> {
         return Vec::new();
     }
     let guards = choices::all(ctx).filter(|it| {
-        let rules = rules_of(ctx, *it);
-        !rules.guarded.is_empty()
-            && rules.on_reject != OnReject::Line
+        choices::is_guard(ctx, *it)
+            && rules_of(ctx, *it).on_reject != OnReject::Line
             && account.asked_again().all(|again| again != *it)
     });
     let owed = guards.filter_map(|node| {
         let opened = account.opening(node)?.at;
-        let is_open = opened > account.submitted_at() && last_word(ctx, node).is_none();
+        let is_open = opened > account.submitted_at() && last_say(ctx, node).is_none();
         (is_open || has_said_otherwise(ctx, node)).then_some((node, opened))
     });
     owed.collect()
 }
 
-/// The last decision at a node since it opened.
-fn last_word<'c>(ctx: &'c Ctx<'_>, node: ElementIndex) -> Option<&'c Transition> {
-    let opened = ctx.state().account().opening(node)?.at;
-    ctx.state().decisions().iter().rfind(|it| it.element == node && it.revision > opened)
+/// The revision of the last decision at a node since it opened, or of the end of its call, and whether that was a yes.
+fn last_say(ctx: &Ctx<'_>, node: ElementIndex) -> Option<(u64, bool)> {
+    let (state, opened) = (ctx.state(), ctx.state().account().opening(node)?.at);
+    if let Some(call) = state.effects().get((node, state.visits(node)))
+        && let Doer::Call(_, children) = &call.work
+    {
+        let objects = |there: &Ctx<'_>| {
+            called::is_rejected(there)
+                || there.state().conclusion().is_some_and(|it| it.cause == Cause::Return)
+        };
+        let is_yes = !called::inside(ctx, *children.last()?, objects)?;
+        return (call.state == EffectState::Done).then_some((call.revision, is_yes));
+    }
+    let last = state.decisions().iter().rfind(|it| it.element == node && it.revision > opened)?;
+    Some((last.revision, last.decision.as_deref().is_none_or(is_yes)))
 }
 
 /// True for a guard that has objected, returned the request, or approved another value. Only somebody who is asked
 /// for the first time stands in for it.
 fn has_said_otherwise(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let (state, opened) = (ctx.state(), ctx.state().account().opening(node).map(|it| it.at));
-    !rules_of(ctx, node).guarded.is_empty()
-        && match last_word(ctx, node) {
-            Some(it) if it.decision.as_deref().is_none_or(is_yes) => {
-                let standing = state.visits_that_stand().into_iter().map(|it| it.1);
-                let since = Vec::from_iter(
-                    standing.filter(|visit| visit.number == 1 && visit.gave > it.revision),
-                );
-                interrupted::misses_change(ctx, node, &since)
-            }
-            Some(_) => true,
+    let is_outdated = |at: u64| {
+        let standing = state.visits_that_stand().into_iter().map(|it| it.1);
+        let others = standing
+            .filter(|it| it.number == 1 && it.gave > at && interrupted::has_approved(ctx, it));
+        let others = Vec::from_iter(others);
+        rests::changed(state, Instance::ROOT_BRANCH, at, at).iter().any(|it| {
+            let guards = |node| choices::concerns(ctx, node, &it.name, false);
+            guards(node) && !others.iter().any(|it| guards(it.element))
+        })
+    };
+    choices::is_guard(ctx, node)
+        && match last_say(ctx, node) {
+            Some((at, is_yes)) => !is_yes || is_outdated(at),
             None => state.lost_say_at(node).map(|it| it.1) > opened,
         }
 }
@@ -99,7 +136,8 @@ fn is_settled(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     rules.guarded.is_empty()
         && rules.mode == Mode::Any
         && state.ever_added_at(node).next().is_none()
-        && last_word(ctx, node).is_some_and(|it| it.decision.as_deref().is_none_or(is_yes))
+        && matches!(ctx.element(node).kind, ElementKind::UserTask(_))
+        && last_say(ctx, node).is_some_and(|it| it.1)
 }
 
 /// The debts for those of some nodes that are left out because an event has not come again.
@@ -114,7 +152,9 @@ fn behind(
     let is_payment = work.is_some_and(|it| calls::leads_to_payment(ctx, it.element));
     undone.retain(|it| {
         way::is_decision(ctx.element(it.0))
-            && (ctx.model.speaks_for_request(it.0) || (is_payment && may_stop_payment(ctx, it.0)))
+            && (ctx.model.speaks_for_request(it.0)
+                || choices::is_guard(ctx, it.0)
+                || (is_payment && may_stop_payment(ctx, it.0)))
     });
     if undone.is_empty() {
         return Vec::new();

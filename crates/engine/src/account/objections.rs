@@ -27,6 +27,16 @@ pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition
     unanswered(ctx, node, |it| refuses(it) && undoer(it).is_some())
 }
 
+/// True if a line for rework has taken such a refusal off the path.
+pub(super) fn is_being_reworked(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let counts = |it: &Transition| {
+        refuses(it) && it.undone.as_ref().is_some_and(|it| it.operation == UndoneBy::Rework)
+    };
+    ctx.state().has_had_objection(node)
+        && rules_of(ctx, node).on_reject != OnReject::Line
+        && !unanswered(ctx, node, counts).is_empty()
+}
+
 /// The people of those refusals, unless the flow has since got past the node without them. With
 /// `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn unanswered_people(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {

@@ -6,15 +6,15 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind, Trigger};
 
 use super::recount::Retry;
-use super::{Entry, Point, called, calls, can_reach, choices, pays, refusals, rests, waivers};
+use super::{Entry, Point, called, calls, can_reach, choices, pays, rests, waivers};
 use crate::back::{Held, Spot, effects};
 use crate::ctx::Ctx;
 use crate::event::{DebtKind, Fate};
 use crate::instance::{
     Activity, Doer, EffectRecord, EffectState, Instance, Transition, Visit, VisitId,
 };
-use crate::is_yes;
 use crate::key::{Key, LocalId};
+use crate::{is_refusal, is_yes};
 
 /// The id of this debt among those of its kind.
 const ID: u64 = 0;
@@ -167,6 +167,14 @@ fn has_setback(ctx: &Ctx<'_>, payment: ElementIndex, since: &[&Visit]) -> bool {
             || !can_reach(definition, [Point::Out(payment)], Some(first))
                 .contains(&Point::In(payment))
     };
+    let refuses = |there: &Ctx<'_>| {
+        called::is_rejected(there)
+            || there.state().decision_of(Instance::ROOT_BRANCH).is_some_and(is_refusal)
+    };
+    let is_refused = |visit: &Visit| {
+        ctx.state().decision_at(visit).is_some_and(is_refusal)
+            || visit.called.last().is_some_and(|it| called::inside(ctx, *it, refuses) == Some(true))
+    };
     let mut behind =
         since.iter().enumerate().filter(|it| !before.contains(&Point::Out(it.1.element)));
     behind.any(|(at, visit)| {
@@ -178,8 +186,7 @@ fn has_setback(ctx: &Ctx<'_>, payment: ElementIndex, since: &[&Visit]) -> bool {
         let mut chosen = choice.into_iter().flat_map(|it| &it.flows);
         taken.iter().any(|it| definition.flow(*it).rework)
             || (is_error && is_only_way(visit.element))
-            || (refusals::is_refused(ctx, visit)
-                && chosen.any(|it| is_only_way(definition.flow(*it).target)))
+            || (is_refused(visit) && chosen.any(|it| is_only_way(definition.flow(*it).target)))
     })
 }
 

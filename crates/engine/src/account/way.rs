@@ -264,7 +264,11 @@ pub(super) fn way_of_refusal(
     }
     while let Some(at) = todo.pop() {
         let it = definition.element(at);
+        let holds_node = Some(at) == definition.element(node).parent
+            && !can_reach(definition, [Point::In(at)], Some(node)).contains(&Point::Out(at));
+        found.extend(holds_node.then_some(node));
         let is_last = at == node
+            || holds_node
             || matches!(&it.kind, ElementKind::EndEvent(end) if end.rejected)
             || fails(definition, at);
         if !found.insert(at) || is_last {

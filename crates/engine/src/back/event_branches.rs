@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::target::Spot;
-use super::{leave, rules_of, set_aside, undo};
+use super::{leave, set_aside, undo};
 use crate::account::weight::{self, Weight};
 use crate::account::{Point, called, calls, choices, is_over, lost_events, still_to_come};
 use crate::ctx::Ctx;
-use crate::instance::{Instance, Place};
+use crate::instance::{ActivityState, Instance, Place};
 use crate::is_refusal;
 use crate::key::LocalId;
 
@@ -82,7 +82,7 @@ pub(super) fn lost_by_retract(ctx: &Ctx<'_>, to: Spot) -> Option<ElementIndex> {
                 && lost_events::may_stop_payment(ctx, node)
                 && choices::all(ctx).any(|it| calls::leads_to_payment(ctx, it))
         };
-        !is_over(state, *spot) && (!rules_of(ctx, node).guarded.is_empty() || may_object())
+        !is_over(state, *spot) && (choices::is_guard(ctx, node) || may_object())
     };
     let mut beside = with(state, undone).into_iter().skip(own);
     lost_say(ctx, to).or_else(|| beside.find(is_lost).map(|it| it.visit(state).element))
@@ -131,9 +131,18 @@ fn objects(ctx: &Ctx<'_>, spot: Spot) -> bool {
         .filter(|it| state.task(*it).is_some())
         .map(|it| state.votes_of(it))
         .unwrap_or_default();
+    let child = open.and_then(|it| match &state.activity(it)?.state {
+        ActivityState::Call(call) => call.child,
+        _ => None,
+    });
+    let has_refusal = |there: &Ctx<'_>| {
+        let mut votes = there.state().decisions().iter().filter(|it| it.undone.is_none());
+        votes.any(|it| it.decision.as_deref().is_some_and(is_refusal))
+    };
     let result = visit.done.as_ref().and_then(|it| it.decision.as_deref());
     result.into_iter().chain(votes.iter().filter_map(|it| it.decision.as_deref())).any(is_against)
         || (open.is_some() && called::is_failing(ctx, spot.branch))
+        || child.is_some_and(|it| called::inside(ctx, it, has_refusal) == Some(true))
 }
 
 /// True at a node beside the flow that speaks for the request or calls a guard, and for a token on its way to one.

@@ -227,3 +227,42 @@ fn a_change_drops_no_open_objection_before_a_payment() {
     family.caller("complete z user=zed");
     says(&family.state(), LOST);
 }
+
+#[test]
+fn a_guard_in_a_call_is_owed_like_a_task() {
+    let called = format!("start s -> q\n{LAW} -> e\nend e");
+    for (keep, next, law, back) in [
+        (
+            "keep",
+            "qe\nend qe outcome=qe",
+            "complete q user=law",
+            "complete v user=vic; return z user=zed to=a $amount=9; ",
+        ),
+        ("", "z", "return q user=law to=a", ""),
+    ] {
+        let text = format!(
+            "start s -> a\nuser a who=max -> v\nuser v who=vic -> z\nboundary m on=v message=m {keep} -> c\nCALL\nflow c -> {next}\n{PAY}"
+        );
+        let mut family = Family::start(&text, &called);
+        family.members[0].may_stop = true;
+        family.caller("complete a user=max; message m");
+        family.child(law);
+        family.caller(&format!(
+            "{back}complete a user=max; complete v user=vic; complete z user=zed"
+        ));
+        says(&family.state(), "c was to be asked again");
+    }
+}
+
+#[test]
+fn a_message_that_brings_a_change_loses_nobody() {
+    let text = format!(
+        "start s -> p\nsub p -> w {{\nstart ps -> a\nuser a who=max +guarded=amount -> pe\nend pe\n}}
+        events w -> m, t\ncatch m message=m -> q\ncatch t duration=PT1H -> z\n{LAW} -> z\n{PAY}"
+    );
+    let mut family = Family::start(&text, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete a user=max; message m $amount=9; complete a user=max");
+    family.caller("wait 3600000; complete z user=zed");
+    says(&family.state(), LOST);
+}

@@ -14,6 +14,7 @@ mod computed_values;
 mod corrections;
 mod ad_hoc_debts;
 mod thrown_payments;
+mod refusals_under_way;
 mod paid_before;
 mod begun_anew;
 mod tied_branches;

@@ -122,3 +122,22 @@ fn a_new_value_that_is_escalated_again_goes_up_again() {
     family.caller(escalates);
     assert_eq!(asked(&family), "cfo");
 }
+
+#[test]
+fn what_people_change_in_a_call_counts_as_theirs() {
+    let clerk = "start s -> k\nuser k who=kim -> e\nend e";
+    let empty = "user v who==if~cc=\"it\"~then~\"cio\"~else~null +onEmpty=pass +guarded=amount";
+    let mut family =
+        Family::start(&format!("start s -> v\n{empty} -> c\nCALL\nflow c -> b\n{BOB}"), clerk);
+    family.child(&format!("complete k user=kim {BOTH}"));
+    assert_eq!(asked(&family), "cio");
+
+    let process = "start s -> p\nsub p -> c {\nstart ps -> x\nxor x -> v [= cc != \"it\"], pe default
+        user v who=law +guarded=amount -> pe\nend pe\n}\nCALL\nflow c -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(process, clerk);
+    family.members[0].may_stop = true;
+    family.caller("complete v user=law $cc=hr");
+    family.child(&format!("complete k user=kim {BOTH}"));
+    family.child("complete k user=kim");
+    assert!(family.state().contains("only a change of cc"), "{}", family.state());
+}

@@ -155,6 +155,13 @@ fn is_passed_by_deadline(ctx: &Ctx<'_>, visit: &Visit) -> bool {
         && ctx.state().decision_at(visit).is_none_or(words::is_yes)
 }
 
+/// Such a call is asked about only for a payment inside it.
+fn is_open_call(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    matches!(ctx.element(visit.element).kind, ElementKind::CallActivity(_))
+        && visit.left == 0
+        && visit.called.is_empty()
+}
+
 /// True if the lines that have read a refusal have led to a passed task, and to nobody who decides in its place.
 fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool {
     let (state, definition) = (ctx.state(), ctx.model.definition());
@@ -184,10 +191,6 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
             && it.gave != passed.gave
             && !(is_passed(ctx, it) || is_passed_by_deadline(ctx, it) || prepares(ctx, it, passed))
     };
-    // An open call asks about a payment of its own.
-    let is_paying = passed.left == 0
-        && matches!(ctx.element(passed.element).kind, ElementKind::CallActivity(_))
-        && passed.called.is_empty();
     let is_for_want_of_people = passed
         .done
         .iter()
@@ -224,7 +227,7 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
         && !(ordinary.contains(&passed.element) && is_of_next_round)
         && appeals.contains(&passed.element)
         && !later.iter().any(has_decided)
-        && (is_paying
+        && (is_open_call(ctx, passed)
             || (appeals.is_disjoint(&ahead)
                 && later.iter().filter(|it| it.gave > passed.gave).any(is_approved)))
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, FlowIndex};
 use expr::Value;
 
-use crate::account::{calls, choices, rests, way, weight};
+use crate::account::{by_people, calls, choices, rests, way, weight};
 use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::rules_of;
 use crate::command::Variables;
@@ -18,8 +18,7 @@ use crate::instance::{DECISION, Instance, is_digest};
 
 /// False for a variable that is only the word of a person.
 pub(super) fn is_firm(ctx: &Ctx<'_>, name: &str) -> bool {
-    let state = ctx.state();
-    name != DECISION && (!state.was_set_by_person(name) || choices::is_guarded(ctx, name))
+    name != DECISION && (!by_people::have_set(ctx, name) || choices::is_guarded(ctx, name))
 }
 
 /// The other variables that have changed since a revision, as they were then.

@@ -24,7 +24,13 @@ pub(super) fn of(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> Vec<Spot> {
         let Some(lines) = lines.map(|it| it.visit(state)) else { return false };
         let flows = lines.decision.iter().flat_map(|it| &it.flows);
         let from = flows.map(|it| Point::In(definition.flow(*it).target));
-        let is_last = |at| asks(ctx, at) || is_end(ctx, at);
+        // The end of a sub-process on the way is not the end of that way.
+        let is_own = |at| {
+            ctx.element(at)
+                .parent
+                .is_none_or(|it| ctx.model.around(lines.element).any(|own| own == it))
+        };
+        let is_last = |at| asks(ctx, at) || (is_end(ctx, at) && is_own(at));
         let is_wall = |at| is_event(ctx, at) || matches!(at, Point::Out(it) if is_last(it));
         let way = way::reach_until(definition, from, is_wall);
         let asked = Vec::from_iter(way.iter().map(|it| it.element()).filter(|it| asks(ctx, *it)));
@@ -32,7 +38,7 @@ pub(super) fn of(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> Vec<Spot> {
             it.gave > lines.gave && asked.contains(&it.element) && has_approved(ctx, it)
         };
         asked.iter().any(|it| ahead.contains(it))
-            && !way.iter().any(|it| goes_on(ctx, it.element()))
+            && !way.iter().any(|it| goes_on(ctx, it.element()) && is_own(it.element()))
             && !inside.iter().any(has_answered)
     };
     way::current(definition, state, None).into_iter().filter(is_cut_off).collect()

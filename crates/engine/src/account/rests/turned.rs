@@ -7,7 +7,7 @@ use bpmn::ElementIndex;
 use expr::Value;
 
 use super::{Changed, changed, guards_source_of, of_choice_among};
-use crate::account::{Point, can_reach};
+use crate::account::{Point, by_people, calls, can_reach};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
@@ -49,14 +49,17 @@ pub(super) fn outdated_by(
 /// True if a person has set a variable, and not later than a guarded one has changed.
 pub(in crate::account) fn has_come_by_then(ctx: &Ctx<'_>, name: &str, guarded: &str) -> bool {
     let state = ctx.state();
-    state.was_set_by_person(name) && state.changed_at(name) <= state.changed_at(guarded)
+    state.changed_at(name) <= state.changed_at(guarded) && by_people::have_set(ctx, name)
 }
 
-/// The task at which a variable was set by the people whom it had chosen. They may have named who comes next.
+/// The task or call at which a variable was set by the people whom it had chosen. They may have named who comes next.
 pub(in crate::account) fn handed_on_at(ctx: &Ctx<'_>, name: &str) -> Option<ElementIndex> {
     let (state, made) = (ctx.state(), ctx.model.made_of(name));
     let vote = state.writer_of(name)?.vote;
-    let task = state.decisions().iter().find(|it| it.revision == vote)?.element;
-    let mut read = ctx.model.asks_at(task).flat_map(|it| ctx.model.read_by(it));
-    read.any(|it| made.contains(&**it)).then_some(task)
+    if let Some(vote) = state.decisions().iter().find(|it| it.revision == vote) {
+        let mut read = ctx.model.asks_at(vote.element).flat_map(|it| ctx.model.read_by(it));
+        return read.any(|it| made.contains(&**it)).then_some(vote.element);
+    }
+    let call = state.effects().records().iter().find(|it| it.1.revision == vote)?.0.0;
+    made.iter().any(|it| calls::is_named_by_called(ctx, call, it)).then_some(call)
 }

@@ -1,6 +1,9 @@
 //! Dispatches: which handlers are called for a step, and what their answers do.
 //!
-//! No element and no operation knows of handlers. `happening.rs` finds the events of a step.
+//! They are facts of their instance, so a confirm is committed with its submit, and a cancel with whatever closes the
+//! task. The price: a pre-event costs one more commit, and a try whose leader died does not count.
+//!
+//! No element and no operation knows of handlers, so none can forget them. `happening.rs` finds the events of a step.
 //! `pre_event.rs` and `synchronous.rs` decide whether the step may be committed, and `reservation.rs`
 //! confirms or cancels the tries. `record.rs` keeps the queues, and `answer.rs` takes what comes back.
 
