@@ -111,18 +111,35 @@ pub(crate) fn has_open_debt(ctx: &Ctx<'_>, scope: LocalId) -> bool {
     ctx.state().is_alive(scope) && around.any(|it| Some(it) == region.element)
 }
 
-/// The running calls in which a refusal is not read yet, or a node has to decide again. A payment waits for them even
-/// if one of their events has started it.
+/// True while a refusal is not read yet or on its way, or a node has to decide again.
+fn is_undecided(ctx: &Ctx<'_>) -> bool {
+    let has_lost = |it: (ElementIndex, (u32, u64))| has_not_passed(ctx, it.0, it.1.0);
+    let is_ahead = |node| {
+        let places = Vec::from_iter(tokens(ctx.state()).into_iter().map(|it| it.1));
+        still_to_come(ctx.model.definition(), &places).contains(&node)
+    };
+    !refusals::unsettled(ctx).is_empty()
+        || reworked(ctx).any(is_ahead)
+        || asked_again(ctx).next().is_some()
+        || ctx.state().lost_says().any(has_lost)
+        || !undecided_calls(ctx, Instance::ROOT_BRANCH).is_empty()
+}
+
+/// True if work in a caller may be waiting for this instance, and need not any more.
+pub(crate) fn frees_caller(ctx: &Ctx<'_>) -> bool {
+    let waits = |caller: &Ctx<'_>| {
+        let mut parked = caller.state().activities().having(Measure::Parked);
+        parked.any(|it| waiting::waits(caller.state(), *it.0))
+    };
+    let account = ctx.state().account();
+    (account.may_have_refusal() || account.cut_at() > 0 || ctx.model.has_calls())
+        && calls::is_any_caller(ctx, &waits)
+        && !is_undecided(ctx)
+}
+
+/// The running calls for which [`is_undecided`] holds. A payment waits for them even if one of their events has started it.
 fn undecided_calls(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
     let state = ctx.state();
-    let is_undecided = |there: &Ctx<'_>| {
-        let has_lost = |it: (ElementIndex, (u32, u64))| has_not_passed(there, it.0, it.1.0);
-        !refusals::unsettled(there).is_empty()
-            || reworked(there).next().is_some()
-            || asked_again(there).next().is_some()
-            || there.state().lost_says().any(has_lost)
-            || !undecided_calls(there, Instance::ROOT_BRANCH).is_empty()
-    };
     let open = state.activities().having(Measure::Calls).filter(|(_, it)| {
         let ActivityState::Call(call) = &it.state else { return false };
         ctx.model.is_main(it.element)
@@ -325,9 +342,9 @@ fn undone(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<ElementInde
 /// The nodes whose refusal a line for rework has taken off the path, and that have not decided since.
 fn reworked(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
     let all = ctx.state().account().has_refusal().then(|| choices::all(ctx));
-    all.into_iter()
-        .flatten()
-        .filter(|it| objections::is_being_reworked(ctx, *it) && ctx.model.speaks_for_request(*it))
+    all.into_iter().flatten().filter(|it| {
+        objections::is_being_reworked(ctx, *it, u64::MAX) && ctx.model.speaks_for_request(*it)
+    })
 }
 
 /// The nodes behind an undone say that a payment waits for too, if the first walk has set it off by an event. The

@@ -202,7 +202,8 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         let is_refused = |it: &Visit| has_refused(ctx, it) && is_meanwhile(it.gave);
         let mut runs = current.iter().map(|it| it.visit(state)).filter(|it| it.element == *node);
         last.is_some_and(is_refused)
-            || (is_paid && (runs.any(is_refused) || objections::is_being_reworked(ctx, *node)))
+            || (is_paid
+                && (runs.any(is_refused) || objections::is_being_reworked(ctx, *node, it.at)))
             || is_owed_in_call(ctx, it, *node, is_paid)
             || (is_paid && open_votes::has_reject(ctx, *node, it.at))
             || (is_paid && !objections::unanswered_at(ctx, *node).is_empty())
@@ -495,7 +496,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let is_refused = |node| {
         has_lost_final_refusal(ctx, node)
             || is_appealed(node)
-            || objections::is_being_reworked(ctx, node)
+            || objections::is_being_reworked(ctx, node, found.at)
             || (open_votes::has_reject(ctx, node, found.at) && !has_approver())
     };
     nodes.retain(|node| {

@@ -11,8 +11,9 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex};
 use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
-    elsewhere, handed_in, interrupted, kept_branches, locals, lost_events, open_work, paid_before,
-    pays, recount, refusals, rests, tokens, tried_payments, unfinished_calls, waivers, way,
+    elsewhere, handed_in, interrupted, kept_branches, levels, locals, lost_events, open_work,
+    paid_before, pays, recount, refusals, rests, tokens, tried_payments, unfinished_calls, waivers,
+    way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -74,6 +75,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
         && can_approve(ctx.model.definition(), Point::In(element), None)
     {
         found.extend(paid_before::before_payment(ctx, branch, element));
+        found.extend(levels::outdated::owed(ctx));
     }
     found
 }
@@ -199,6 +201,7 @@ pub(crate) fn missing_at_end(ctx: &Ctx<'_>, element: ElementIndex) -> Vec<Entry>
     found.extend(others);
     found.extend(interrupted::cut_appeals::before_end(ctx, element, outcome));
     found.extend(paid_before::before_end(ctx, element));
+    found.extend(levels::outdated::owed(ctx));
     found
 }
 

@@ -2,6 +2,8 @@
 //! people of the next round. Then a round is a level. It does not replace the approval before it, and what has chosen
 //! it goes back with it.
 
+pub(super) mod outdated;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

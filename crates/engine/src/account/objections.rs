@@ -27,10 +27,12 @@ pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition
     unanswered(ctx, node, |it| refuses(it) && undoer(it).is_some())
 }
 
-/// True if a line for rework has taken such a refusal off the path.
-pub(super) fn is_being_reworked(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+/// True if a line for rework has taken such a refusal off the path, and that was made by a revision.
+pub(super) fn is_being_reworked(ctx: &Ctx<'_>, node: ElementIndex, until: u64) -> bool {
     let counts = |it: &Transition| {
-        refuses(it) && it.undone.as_ref().is_some_and(|it| it.operation == UndoneBy::Rework)
+        refuses(it)
+            && it.revision <= until
+            && it.undone.as_ref().is_some_and(|it| it.operation == UndoneBy::Rework)
     };
     ctx.state().has_had_objection(node)
         && rules_of(ctx, node).on_reject != OnReject::Line

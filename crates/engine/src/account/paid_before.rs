@@ -38,21 +38,26 @@ pub(super) fn before_payment(
     debt(ctx, (payment, since), reason)
 }
 
-/// The debt of an end if the flow has gone back over the last payment, and a guarded value has changed since.
+/// The debt of an end if the flow has gone back over a payment, and a guarded value has changed since. A later payment
+/// has settled that, unless the flow has jumped over the earlier.
 pub(super) fn before_end(ctx: &Ctx<'_>, end: ElementIndex) -> Option<Entry> {
     let state = ctx.state();
     if state.account().cut_at() == 0 {
         return None;
     }
     let held = Held::of(ctx.model, state);
-    let of_work = state.effects().records().iter().map(|(visit, it)| {
-        let is_dropped = it.fate == Some(Fate::Stays) || !held.counts(state, *visit);
-        (it.read_at, made(ctx, *visit, it), is_dropped, Some(&it.answered))
+    let records =
+        || state.effects().records().iter().map(|(visit, it)| (*visit, it, made(ctx, *visit, it)));
+    let mut stayed = records().filter(|it| it.1.fate == Some(Fate::Stays) && !it.2.is_empty());
+    let jumped = stayed.find(|it| held.counts(state, it.0));
+    let jumped = jumped.map(|(_, it, nodes)| (it.read_at, nodes, true, Some(&it.answered)));
+    let of_work = records().map(|(visit, it, nodes)| {
+        (it.read_at, nodes, !held.counts(state, visit), Some(&it.answered))
     });
     let of_tasks =
         of_people(ctx).map(|it| (it.revision, vec![id(ctx, it)], it.undone.is_some(), None));
     let last = of_work.chain(of_tasks).filter(|it| !it.1.is_empty()).max_by_key(|it| it.0);
-    let (read_at, nodes, _, answered) = last.filter(|it| it.2)?;
+    let (read_at, nodes, _, answered) = last.filter(|it| it.2).or(jumped)?;
     // What the payment itself has answered is what it has paid.
     let is_answer =
         |name| answered.is_some_and(|it| it.contains(name)) && state.writer_of(name).is_none();
@@ -157,15 +162,21 @@ fn repeated(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
     Some((Vec::from_iter(paid), at)).filter(|it| !it.0.is_empty())
 }
 
-/// True if one of these visits lies behind a payment, and has led back to it by a line for rework, or by a way that only
-/// a refusal or an error takes.
+/// True if one of these visits lies behind a payment, and has led back to it by a line for rework, or by the way of a
+/// refusal or an error.
 fn has_setback(ctx: &Ctx<'_>, payment: ElementIndex, since: &[&Visit]) -> bool {
     let definition = ctx.model.definition();
     let before = can_reach(definition, definition.start.map(Point::In), Some(payment));
-    let is_only_way = |first: ElementIndex| {
+    // A way that joins the ordinary loop again leads to its next round.
+    let is_own_way = |first: ElementIndex, from: usize| {
+        let ordinary = can_reach(definition, [Point::Out(payment)], Some(first));
+        let joins = |it: &&Visit| {
+            ordinary.contains(&Point::Out(it.element)) && !before.contains(&Point::Out(it.element))
+        };
+        let mut later = since[from..].iter().skip_while(|it| it.element != first);
         first == payment
-            || !can_reach(definition, [Point::Out(payment)], Some(first))
-                .contains(&Point::In(payment))
+            || !ordinary.contains(&Point::In(payment))
+            || !later.any(|it| it.element != payment && joins(it))
     };
     let refuses = |there: &Ctx<'_>| {
         called::is_rejected(there)
@@ -185,8 +196,8 @@ fn has_setback(ctx: &Ctx<'_>, payment: ElementIndex, since: &[&Visit]) -> bool {
         let choice = since[at..].iter().find_map(|it| it.decision.as_ref());
         let mut chosen = choice.into_iter().flat_map(|it| &it.flows);
         taken.iter().any(|it| definition.flow(*it).rework)
-            || (is_error && is_only_way(visit.element))
-            || (is_refused(visit) && chosen.any(|it| is_only_way(definition.flow(*it).target)))
+            || (is_error && is_own_way(visit.element, at))
+            || (is_refused(visit) && chosen.any(|it| is_own_way(definition.flow(*it).target, at)))
     })
 }
 

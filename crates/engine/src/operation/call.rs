@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use bpmn::{ENDPOINT_JOB, HttpDialect};
 
+use crate::account::elsewhere;
 use crate::approval::valid_decisions;
 use crate::command::HearChild;
 use crate::ctx::Ctx;
@@ -73,15 +74,19 @@ pub(crate) fn news(ctx: &mut Ctx<'_>, command: &HearChild) -> Result<(), Rejecti
     Ok(())
 }
 
-/// Tells the caller, once, that somebody has worked in this instance. Decisions before the call
-/// can't be taken back after that. If the instance has ended, its outcome tells the same.
+/// Tells the caller that somebody has worked in this instance. Decisions before the call
+/// can't be taken back after that. If the instance has ended, its outcome tells the same. The news comes again
+/// to wake a payment that has waited for this instance.
 pub(crate) fn tell_work(ctx: &mut Ctx<'_>) {
     let state = ctx.state();
     let Some(Parent { instance: parent, call, .. }) = state.parent() else { return };
-    if state.has_told_work() || state.outcome().is_some() || !ctx.events().iter().any(is_work) {
-        return;
+    let has_worked = ctx.events().iter().any(is_work);
+    let has_moved = has_worked || ctx.events().iter().any(|it| matches!(it, Event::Token(_)));
+    let is_news =
+        (has_worked && !state.has_told_work()) || (has_moved && elsewhere::frees_caller(ctx));
+    if is_news && state.outcome().is_none() {
+        ctx.post(Parcel::ToParent { parent, call, news: ChildNews::Worked });
     }
-    ctx.post(Parcel::ToParent { parent, call, news: ChildNews::Worked });
 }
 
 /// True for an event after which an earlier decision can't be taken back.

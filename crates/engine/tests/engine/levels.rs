@@ -295,3 +295,22 @@ fn a_level_that_is_set_back_passes_nobody() {
     family.caller("complete a user=ceo $level=2; complete a user=ceo");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_chain_that_a_call_counts_pays_nothing_that_a_level_has_not_seen() {
+    let caller = format!(
+        "start s -> c\n{CALL}\nflow c -> x\nxor x -> c [= level <= 2], pay default\njob pay pays=true -> e\nend e"
+    );
+    let called = format!(
+        "start s -> a\nuser a who.users==[\"max\",\"dora\"][level] +guarded=amount -> k\n{}\nend e",
+        script("k", "level", "level + 1", "e")
+    );
+    for (change, wanted) in [("", "pay"), (" $amount=900", "since max approved at c")] {
+        let mut family = Family::of(&caller, &called);
+        family.members[0].may_stop = true;
+        family.caller("start by=ines $amount=100 $level=1");
+        family.child("complete a user=max");
+        family.child(&format!("complete a user=dora{change}"));
+        says(&family.state(), wanted);
+    }
+}

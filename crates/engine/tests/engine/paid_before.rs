@@ -220,3 +220,25 @@ fn an_error_that_was_mended_holds_up_no_instalment() {
     family.caller("complete-job book $more=true");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_reject_in_a_loop_does_not_repeat_its_instalment() {
+    let process = format!(
+        "{CFO} -> pay\n{JOB} -> b\nuser b who=bob -> y\nxor y -> a [= decision = \"reject\"], x default
+        xor x -> pay [= more = true], e default\nend e"
+    );
+    let mut family = approved(&process, IDLE);
+    family.caller("complete-job pay; complete b user=bob $more=true; complete-job pay");
+    family.caller("complete b user=bob decision=reject; complete a user=cfo");
+    says(&family.state(), PAID);
+}
+
+#[test]
+fn a_later_payment_does_not_settle_one_that_was_jumped_over() {
+    let process = format!(
+        "{CFO} -> pay\n{JOB} -> m\ncatch m message=m -> rest\njob rest pays=true -> e\nend e"
+    );
+    let mut family = approved(&process, IDLE);
+    family.caller("complete-job pay; message m $amount=50; complete a user=cfo; complete-job rest");
+    says(&family.state(), OTHER_AMOUNT);
+}

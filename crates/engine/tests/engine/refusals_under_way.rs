@@ -74,3 +74,26 @@ fn an_approver_of_another_branch_does_not_answer_it() {
     family.caller("wait 3600000; complete a user=ann");
     says(&family.state(), "its refusal was cut off");
 }
+
+#[test]
+fn a_payment_goes_on_once_the_call_beside_it_has_settled_its_refusal() {
+    let process =
+        format!("start s -> f\nand f -> a, c\nuser a who=ann -> pay\nCALL\nflow c -> e\n{PAY}");
+    for (next, line, answer) in [("b", "", "; complete b user=bob"), ("w", " rework", " $amount=5")]
+    {
+        let called = format!(
+            "start s -> d\nuser d assignee=ines -> y\nxor y -> b [= amount > 50], {next} default\nuser b who=bob -> x
+            {BACK}{line}, w default\ncatch w message=goods -> z\nend z"
+        );
+        let mut family = Family::start(&process, &called);
+        family.child("complete d user=ines; complete b user=bob decision=reject");
+        family.caller("complete a user=ann");
+        let has_job = |family: &Family| {
+            let (caller, pay) = (&family.members[0], family.members[0].open("pay"));
+            pay.is_some_and(|it| caller.instance.job(it).is_some())
+        };
+        assert!(!has_job(&family));
+        family.child(&format!("complete d user=ines{answer}"));
+        assert!(has_job(&family), "{line}");
+    }
+}
