@@ -122,7 +122,7 @@ fn is_undecided(ctx: &Ctx<'_>) -> bool {
         || reworked(ctx).any(is_ahead)
         || asked_again(ctx).next().is_some()
         || ctx.state().lost_says().any(has_lost)
-        || !undecided_calls(ctx, Instance::ROOT_BRANCH).is_empty()
+        || !undecided_calls(ctx, None).is_empty()
 }
 
 /// True if work in a caller may be waiting for this instance, and need not any more.
@@ -138,13 +138,12 @@ pub(crate) fn frees_caller(ctx: &Ctx<'_>) -> bool {
 }
 
 /// The running calls for which [`is_undecided`] holds. A payment waits for them even if one of their events has started it.
-fn undecided_calls(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
+fn undecided_calls(ctx: &Ctx<'_>, beside: Option<LocalId>) -> Vec<ElementIndex> {
     let state = ctx.state();
     let open = state.activities().having(Measure::Calls).filter(|(_, it)| {
         let ActivityState::Call(call) = &it.state else { return false };
         ctx.model.is_main(it.element)
-            && !state.is_of_another_run(it.branch, branch)
-            && it.branch != branch
+            && beside.is_none_or(|own| it.branch != own && !state.is_of_another_run(it.branch, own))
             && call.child.is_some_and(|child| {
                 called::inside(ctx, child, is_undecided) == Some(true)
                     || !unfinished_calls::approved_in(ctx, (it.element, child)).is_empty()
@@ -219,7 +218,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
         && calls::leads_to_payment(ctx, element)
         && (!has_begun() || refusals::was_set_off(ctx, branch, 0))
     {
-        nodes.extend(undecided_calls(ctx, branch));
+        nodes.extend(undecided_calls(ctx, Some(branch)));
     }
     // Another token may have a temporary step at a node that this one has passed, or still bring one there.
     let steps = state.inserted().iter().filter(|(id, _)| state.account().visits_before(**id) > 0);

@@ -70,12 +70,10 @@ fn failed_checks(ctx: &Ctx<'_>) -> Option<Entry> {
 /// needs the line to have read it.
 pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
     let mut found = approvals_missing_at(ctx, branch, element);
-    if pays(ctx.element(element))
-        && !is_handler(ctx.state(), branch)
-        && can_approve(ctx.model.definition(), Point::In(element), None)
-    {
-        found.extend(paid_before::before_payment(ctx, branch, element));
-        found.extend(levels::outdated::owed(ctx));
+    if pays(ctx.element(element)) && !is_handler(ctx.state(), branch) {
+        let more = paid_before::before_payment(ctx, branch, element).into_iter();
+        let is_ordinary = || can_approve(ctx.model.definition(), Point::In(element), None);
+        found.extend(more.chain(levels::outdated::owed(ctx)).filter(|_| is_ordinary()));
     }
     found
 }

@@ -38,26 +38,22 @@ pub(super) fn before_payment(
     debt(ctx, (payment, since), reason)
 }
 
-/// The debt of an end if the flow has gone back over a payment, and a guarded value has changed since. A later payment
-/// has settled that, unless the flow has jumped over the earlier.
+/// The debt of an end if the flow has gone back over the last payment, and a guarded value has changed since. An earlier
+/// one, such as a deposit, was made for the values of its time.
 pub(super) fn before_end(ctx: &Ctx<'_>, end: ElementIndex) -> Option<Entry> {
     let state = ctx.state();
     if state.account().cut_at() == 0 {
         return None;
     }
     let held = Held::of(ctx.model, state);
-    let records =
-        || state.effects().records().iter().map(|(visit, it)| (*visit, it, made(ctx, *visit, it)));
-    let mut stayed = records().filter(|it| it.1.fate == Some(Fate::Stays) && !it.2.is_empty());
-    let jumped = stayed.find(|it| held.counts(state, it.0));
-    let jumped = jumped.map(|(_, it, nodes)| (it.read_at, nodes, true, Some(&it.answered)));
-    let of_work = records().map(|(visit, it, nodes)| {
-        (it.read_at, nodes, !held.counts(state, visit), Some(&it.answered))
+    let of_work = state.effects().records().iter().map(|(visit, it)| {
+        let is_dropped = it.fate == Some(Fate::Stays) || !held.counts(state, *visit);
+        (it.read_at, made(ctx, *visit, it), is_dropped, Some(&it.answered))
     });
     let of_tasks =
         of_people(ctx).map(|it| (it.revision, vec![id(ctx, it)], it.undone.is_some(), None));
     let last = of_work.chain(of_tasks).filter(|it| !it.1.is_empty()).max_by_key(|it| it.0);
-    let (read_at, nodes, _, answered) = last.filter(|it| it.2).or(jumped)?;
+    let (read_at, nodes, _, answered) = last.filter(|it| it.2)?;
     // What the payment itself has answered is what it has paid.
     let is_answer =
         |name| answered.is_some_and(|it| it.contains(name)) && state.writer_of(name).is_none();
@@ -202,7 +198,7 @@ fn has_setback(ctx: &Ctx<'_>, payment: ElementIndex, since: &[&Visit]) -> bool {
 }
 
 fn dropped_with_calls(ctx: &Ctx<'_>) -> Vec<String> {
-    let calls = called::instances(ctx).into_iter();
+    let calls = ctx.model.has_calls().then(|| called::instances(ctx)).into_iter().flatten();
     let inside = calls.filter_map(|it| called::inside(ctx, it.0, dropped_with_calls));
     inside.flatten().chain(dropped(ctx)).collect()
 }

@@ -15,7 +15,9 @@ mod task;
 mod variables;
 
 pub use account::ImportOrigin;
-pub(crate) use account::{AddedApprover, Change, Given, Occasion, Opening, is_digest, kept};
+pub(crate) use account::{
+    AddedApprover, Change, Given, Occasion, Opening, Writer, is_digest, kept,
+};
 pub(crate) use decision::{DECISION, OUTCOME_VARIABLES};
 pub(crate) use effects::{Doer, EffectRecord, EffectState, JobKey, VisitId};
 pub use measure::{Measure, Measured};

@@ -83,7 +83,7 @@ pub(crate) fn tell_work(ctx: &mut Ctx<'_>) {
     let has_worked = ctx.events().iter().any(is_work);
     let has_moved = has_worked || ctx.events().iter().any(|it| matches!(it, Event::Token(_)));
     let is_news =
-        (has_worked && !state.has_told_work()) || (has_moved && elsewhere::frees_caller(ctx));
+        if state.has_told_work() { has_moved && elsewhere::frees_caller(ctx) } else { has_worked };
     if is_news && state.outcome().is_none() {
         ctx.post(Parcel::ToParent { parent, call, news: ChildNews::Worked });
     }

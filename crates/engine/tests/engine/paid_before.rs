@@ -234,11 +234,11 @@ fn a_reject_in_a_loop_does_not_repeat_its_instalment() {
 }
 
 #[test]
-fn a_later_payment_does_not_settle_one_that_was_jumped_over() {
+fn a_deposit_that_was_jumped_over_holds_up_neither_the_rest_nor_the_end() {
     let process = format!(
         "{CFO} -> pay\n{JOB} -> m\ncatch m message=m -> rest\njob rest pays=true -> e\nend e"
     );
     let mut family = approved(&process, IDLE);
     family.caller("complete-job pay; message m $amount=50; complete a user=cfo; complete-job rest");
-    says(&family.state(), OTHER_AMOUNT);
+    assert_eq!(family.state(), "completed e");
 }

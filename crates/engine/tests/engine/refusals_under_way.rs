@@ -97,3 +97,19 @@ fn a_payment_goes_on_once_the_call_beside_it_has_settled_its_refusal() {
         assert!(has_job(&family), "{line}");
     }
 }
+
+#[test]
+fn a_payment_waits_for_a_refusal_two_calls_deep() {
+    let process =
+        format!("start s -> f\nand f -> a, c\nuser a who=ann -> pay\ncall c of=child -> e\n{PAY}");
+    let inner = format!(
+        "start s -> b\nuser b who=bob -> x\n{BACK}, w default\nuser d assignee=ines -> b\ncatch w message=goods -> z\nend z"
+    );
+    let mut family = Family::of(&process, "start s -> c\ncall c of=inner -> e\nend e");
+    family.members[0].library.inner = Some(crate::support::model(&inner));
+    family.caller("start by=ines");
+    family.child("complete b user=bob decision=reject");
+    assert!(!family.caller("complete a user=ann").contains("offer jobs"));
+    family.child("complete d user=ines; complete b user=bob");
+    says(&family.caller("complete-job pay"), "completed");
+}

@@ -287,3 +287,23 @@ fn an_appeal_in_a_call_is_heard_by_a_person() {
         }
     }
 }
+
+#[test]
+fn neither_a_clerk_behind_an_appeal_nor_the_word_of_its_deadline_answers_a_refusal() {
+    for (appeal, then) in [
+        (
+            "user d who=ceo +autoSkip==amount<500 -> b\nuser b assignee=kim -> pay",
+            "complete b user=kim",
+        ),
+        ("user d who=ceo deadline=PT1H/line/timeout -> pay", "wait 3600000"),
+    ] {
+        let process = format!(
+            "start s -> a\nuser a who=cfo -> x\nxor x -> d [= decision = \"reject\"], pay default\n{appeal}
+            job pay pays=true -> e\nend e"
+        );
+        let mut family = Family::start(&process, "start s -> e\nend e");
+        family.members[0].may_stop = true;
+        family.caller(&format!("complete a user=cfo decision=reject; {then}"));
+        assert!(family.state().contains("the refusal at a has led to d"), "{}", family.state());
+    }
+}

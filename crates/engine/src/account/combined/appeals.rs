@@ -111,10 +111,10 @@ fn has_only(ctx: &Ctx<'_>, is_such: fn(&Ctx<'_>, &Visit) -> bool) -> bool {
     })
 }
 
-/// The initiator appeals, and a task without a word before the passed one only prepares that.
+/// The initiator appeals, and a task without a word only prepares that, or carries it out if the passed one has rules.
 fn prepares(ctx: &Ctx<'_>, visit: &Visit, passed: &Visit) -> bool {
     people::is_submission(ctx, visit.element)
-        || (visit.gave <= passed.gave
+        || ((visit.gave <= passed.gave || !way::is_unmarked(ctx.element(passed.element)))
             && visit.decided.iter().all(|it| it.decision.is_none())
             && way::is_unmarked(ctx.element(visit.element)))
 }
@@ -152,7 +152,7 @@ fn is_passed_by_deadline(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     }
     visit.done.iter().any(|it| it.automatic == Some(Automatic::Deadline))
         && visit.decided.is_empty()
-        && ctx.state().decision_at(visit).is_none_or(words::is_yes)
+        && words::is_approval(ctx.state().decision_at(visit))
 }
 
 /// Such a call is asked about only for a payment inside it.

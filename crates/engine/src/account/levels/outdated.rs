@@ -7,11 +7,11 @@ use bpmn::ElementKind;
 
 use super::{chooses_people, has_own_item, has_said_yes, is_decided, pays};
 use crate::account::recount::Retry;
-use crate::account::{Entry, by_people, called, choices, rests, waivers};
+use crate::account::{Entry, Point, by_people, called, can_reach, choices, rests, waivers};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
-use crate::instance::Visit;
+use crate::instance::{Visit, Writer};
 use crate::people;
 
 /// The debts for such rounds.
@@ -32,7 +32,10 @@ pub(in crate::account) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
         let last = rounds.clone().map(|it| it.gave).max()?;
         let later = BTreeSet::from_iter(rounds.flat_map(|it| chosen(ctx, it)));
         let own = Some(chosen(ctx, visit)).filter(|it| !it.is_empty() && !later.is_empty())?;
+        let voted = visit.decided.iter().map(|it| it.revision).fold(visit.gave, u64::min);
+        let mut changed = rests::changed(state, spot.branch, voted, 0).into_iter();
         let is_chain = own.is_disjoint(&later)
+            && changed.any(|it| chooses_people(ctx, visit.element, &it.name))
             && !has_own_item(
                 ctx,
                 &Vec::from_iter(since().filter(|it| it.gave <= last)),
@@ -67,16 +70,27 @@ fn chosen(ctx: &Ctx<'_>, visit: &Visit) -> BTreeSet<String> {
         .collect()
 }
 
-/// What a visit guards, if only people have changed it since. Anything else brings the item of another round.
+/// What a visit guards, if only people have changed it since, at its node or behind the loop. Anything else brings the
+/// item of another round.
 fn changed_by_people(ctx: &Ctx<'_>, spot: Spot) -> Vec<String> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let is_no_entry = |writer: &Writer| {
+        let task =
+            state.decisions().iter().find(|it| it.revision == writer.vote).map(|it| it.element);
+        let call = || state.effects().records().iter().find(|it| it.1.revision == writer.vote);
+        !writer.is_hers
+            && task.or_else(|| Some(call()?.0.0)).is_some_and(|at| {
+                let behind = can_reach(ctx.model.definition(), [Point::Out(at)], None);
+                at == visit.element || !behind.contains(&Point::In(visit.element))
+            })
+    };
     let is_theirs = |name: &str| {
         let mut changes = state
             .account()
             .changes_since(visit.left)
             .filter(|it| it.before.iter().any(|it| &*it.0 == name));
         changes.all(|it| {
-            by_people::is_theirs(ctx, it, name) && it.writer.as_ref().is_none_or(|it| !it.is_hers)
+            by_people::is_theirs(ctx, it, name) && it.writer.as_ref().is_none_or(is_no_entry)
         })
     };
     let changed = rests::changed(state, spot.branch, visit.left, 0).into_iter();
