@@ -250,18 +250,14 @@ fn a_late_approval_in_a_waived_call_stops_nothing() {
 }
 
 /// The token of `b` was moved to `a`, and the initiator has the request from one of the two tasks there.
-fn returned_without_b(item: &str) -> String {
-    format!(
-        "start by=ines $amount=100
-         reroute to=a from=b siblings=keep user=root groups=admin reason=search
-         return {item} user=ann to=initiator resubmit=replay siblings=keep"
-    )
-}
+const RETURNED_WITHOUT_B: &str = "start by=ines $amount=100
+    reroute to=a from=b siblings=keep user=root groups=admin reason=search
+    return #7 user=ann to=initiator resubmit=replay siblings=keep";
 
 #[test]
 fn no_step_is_inserted_in_a_branch_that_the_fork_will_not_open_again() {
     let insert = "insert before=b who=cy user=ann reason=search";
-    for acts in [SPLIT, &returned_without_b("#12")] {
+    for acts in [SPLIT, RETURNED_WITHOUT_B] {
         let replayed = replayed("fork, guarded", &format!("{acts}\n{insert}"));
         assert!(matches!(replayed, Ok(Replayed::Refused(line, _)) if line == insert), "{acts}");
     }
@@ -272,7 +268,7 @@ fn a_move_that_splits_the_flow_names_the_branch_that_the_fork_will_not_open_agai
     let acts = "reroute to=b from=a siblings=keep user=root groups=admin reason=search
         complete s user=ines
         complete a user=ann decision=approve";
-    leads_to(&["pay", "b"], "fork, guarded", &format!("{}\n{acts}", returned_without_b("#7")));
+    leads_to(&["pay", "b"], "fork, guarded", &format!("{RETURNED_WITHOUT_B}\n{acts}"));
 }
 
 #[test]
@@ -316,19 +312,17 @@ fn somebody_who_was_taken_out_of_one_task_may_be_asked_in_another_of_its_node() 
 }
 
 #[test]
-fn a_decision_in_a_branch_that_has_joined_ends_the_waiver_of_its_node() {
+fn the_return_of_a_token_that_was_moved_into_a_fork_ends_the_waiver_of_its_branch() {
     leads_to(
-        &["pay", "a"],
+        &["pay"],
         "fork, guarded",
         "start by=ines $amount=100
          reroute to=a from=b siblings=keep user=root groups=admin reason=search
          complete #12 user=ann decision=approve
          reroute to=a from=j siblings=keep user=root groups=admin reason=search
          return #15 user=ann to=initiator resubmit=replay siblings=keep
-         complete a user=ann decision=approve
-         complete-job pay
          complete s user=ines $amount=900
-         complete #22 user=ann decision=approve
+         complete a user=ann decision=approve
          complete b user=bob decision=approve",
     );
 }
