@@ -304,6 +304,24 @@ test('a payment that has stopped names the refusal or the change that it has met
   await sees(page.getByRole('region', { name: 'Incident' }), 'CFO: Amount changed after the approval');
 });
 
+test('the stop of a second payment says that a waiver pays again', async t => {
+  const pay = '<serviceTask id="pay" name="Pay" q:jobType="twice" q:pays="true"/>';
+  await server.deploy(payment('twice', task('cfo', 'CFO', '', 'lea'), pay, task('book', 'Book', '', 'mia')));
+  const key = await start('twice', 'ines', { amount: 100 });
+  await approve(key, 'lea');
+  const { jobs } = await server.post('/v1/jobs/activate', { job_type: 'twice', worker: 'w', wait_ms: 10_000 });
+  await server.post(`/v1/jobs/${jobs[0].key}/complete`, {});
+  await server.post(`/v1/instances/${key}/reroute`, { to: 'cfo', operator: ADMIN, reason: 'Look again' });
+  await approve(key, 'lea');
+  const page = await server.open(t, `/operate/instances/${key}`, { user: ADMIN.user });
+  await sees(page.getByRole('region', { name: 'Incident' }), 'pay may have paid before');
+  assert.equal(await button(page, 'Ask again').count(), 0);
+  await look(page, 'paid-before');
+  await button(page, 'Waive …').click();
+  await sees(page.getByRole('dialog'), 'it pays now, even if it has paid before');
+  await look(page, 'pay-again');
+});
+
 test('a waiver that a change has outdated is moved back or waived again, and the time line has the reason', async t => {
   const steps = [task('head', 'Head', 'guarded="amount"', 'mia'), task('cfo', 'CFO', '', 'dora')];
   await server.deploy(payment('outdated', ...steps));

@@ -103,6 +103,7 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
 
 function Waive({ opened, incident }: { opened: Instance; incident: Incident }) {
   const { standing } = useFresh(opened);
+  const name = definitionOf(standing)?.nameOf(incident.node) ?? incident.node;
   const waive = async (fields: FormData) => {
     await order(incident, { skip: true, reason: textIn(fields, 'reason') });
     return t('It is waived.', '已免除。');
@@ -110,12 +111,21 @@ function Waive({ opened, incident }: { opened: Instance; incident: Incident }) {
   return (
     <Asking title={t('Waive', '免除')} confirm={t('Waive and go on', '免除并继续')} destroys act={waive}>
       <p class="q">
-        {t(
-          'The request goes on as approved, although this is missing. The record names you.',
-          '虽然缺少下列审批，申请仍会按已通过继续。操作记录会写明由你免除。',
-        )}
+        {standing.owed.length
+          ? t(
+              'The request goes on as approved, although this is missing. The record names you.',
+              '虽然缺少下列审批，申请仍会按已通过继续。操作记录会写明由你免除。',
+            )
+          : t(
+              `The request goes on with “${name}”. If that pays, it pays now, even if it has paid before. The record names you.`,
+              `申请将从“${name}”继续。如果这一步是付款，即使之前付过也会再付。操作记录会写明由你免除。`,
+            )}
       </p>
-      <Owed debts={standing.owed} definition={definitionOf(standing)} />
+      {standing.owed.length ? (
+        <Owed debts={standing.owed} definition={definitionOf(standing)} />
+      ) : (
+        <Original text={incident.message} isOpen />
+      )}
       <Entry label={t('Reason', '原因')} name="reason" required />
     </Asking>
   );
@@ -177,8 +187,10 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
   const isUnearned = incident.code === NOT_EARNED;
   const hasNobody = incident.code === 'NO_PARTICIPANT';
   const toMove = isUnearned ? standing.owed.find(it => it.needs_move) : undefined;
-  const asks = isUnearned && !toMove;
-  const retry = asks ? t('Ask again', '重新审批') : toMove ? t('Check again', '重新核对') : t('Try again', '重试');
+  // What stops only this step, such as an earlier payment, is not among the debts of the request.
+  const isOwed = isUnearned && standing.owed.length > 0;
+  const asks = isOwed && !toMove;
+  const retry = asks ? t('Ask again', '重新审批') : isUnearned ? t('Check again', '重新核对') : t('Try again', '重试');
   const Otherwise = isUnearned ? Waive : ChangeAndTry;
   const again = async () => {
     if (isBusy || why) return;
@@ -204,7 +216,7 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
     <section class="trouble" aria-label={t('Incident', '异常')}>
       <div class="spread">
         <h2>
-          {isUnearned
+          {isOwed
             ? t('An approval is missing', '缺少审批')
             : attempts.length
               ? t(`${name} failed${times}`, `${name}失败${attempts.length}次`)
@@ -212,8 +224,18 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
         </h2>
         <span class="f nw">{t(`${ago} ago`, `${ago}前`)}</span>
       </div>
-      {isUnearned && standing.owed.length ? (
+      {isOwed ? (
         <Owed debts={standing.owed} definition={definitionOf(standing)} />
+      ) : isUnearned ? (
+        <div>
+          <p>
+            {t(
+              'It is held back, for example because a payment may have been made already. Read why before you waive this.',
+              '这一步被拦下了，例如因为可能已经付过款。免除之前请先看清原因。',
+            )}
+          </p>
+          <Original text={incident.message} isOpen />
+        </div>
       ) : (
         <Cause incident={incident} />
       )}
