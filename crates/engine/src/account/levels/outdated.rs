@@ -75,11 +75,8 @@ fn chosen(ctx: &Ctx<'_>, visit: &Visit) -> BTreeSet<String> {
 fn changed_by_people(ctx: &Ctx<'_>, spot: Spot) -> Vec<String> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let is_no_entry = |writer: &Writer| {
-        let task =
-            state.decisions().iter().find(|it| it.revision == writer.vote).map(|it| it.element);
-        let call = || state.effects().records().iter().find(|it| it.1.revision == writer.vote);
         !writer.is_hers
-            && task.or_else(|| Some(call()?.0.0)).is_some_and(|at| {
+            && by_people::written_at(ctx, writer).is_some_and(|at| {
                 let behind = can_reach(ctx.model.definition(), [Point::Out(at)], None);
                 at == visit.element || !behind.contains(&Point::In(visit.element))
             })

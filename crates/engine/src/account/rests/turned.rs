@@ -7,7 +7,7 @@ use bpmn::ElementIndex;
 use expr::Value;
 
 use super::{Changed, changed, guards_source_of, of_choice_among};
-use crate::account::{Point, by_people, calls, can_reach};
+use crate::account::{Point, by_people, can_reach, levels};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
@@ -54,12 +54,6 @@ pub(in crate::account) fn has_come_by_then(ctx: &Ctx<'_>, name: &str, guarded: &
 
 /// The task or call at which a variable was set by the people whom it had chosen. They may have named who comes next.
 pub(in crate::account) fn handed_on_at(ctx: &Ctx<'_>, name: &str) -> Option<ElementIndex> {
-    let (state, made) = (ctx.state(), ctx.model.made_of(name));
-    let vote = state.writer_of(name)?.vote;
-    if let Some(vote) = state.decisions().iter().find(|it| it.revision == vote) {
-        let mut read = ctx.model.asks_at(vote.element).flat_map(|it| ctx.model.read_by(it));
-        return read.any(|it| made.contains(&**it)).then_some(vote.element);
-    }
-    let call = state.effects().records().iter().find(|it| it.1.revision == vote)?.0.0;
-    made.iter().any(|it| calls::is_named_by_called(ctx, call, it)).then_some(call)
+    let at = by_people::written_at(ctx, ctx.state().writer_of(name)?)?;
+    levels::chooses_people(ctx, at, name).then_some(at)
 }
