@@ -315,6 +315,7 @@ test('the stop of a second payment says that a waiver pays again', async t => {
   await approve(key, 'lea');
   const page = await server.open(t, `/operate/instances/${key}`, { user: ADMIN.user });
   await sees(page.getByRole('region', { name: 'Incident' }), 'pay may have paid before');
+  await sees(page.getByRole('region', { name: 'Incident' }), 'Pay: a payment may have been made already');
   assert.equal(await button(page, 'Ask again').count(), 0);
   await look(page, 'paid-before');
   await button(page, 'Waive …').click();

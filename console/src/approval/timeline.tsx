@@ -19,7 +19,7 @@ import { useLoad } from '../api/live';
 import { may, session } from '../api/session';
 import { causeOf } from '../api/troubles';
 import { Icon, type IconName } from '../kit/icons';
-import { beyondOpen, labelsOf, NOT_EARNED, Owed } from '../kit/owed';
+import { beyondOpen, labelsOf, lacksApproval, NOT_EARNED, Owed } from '../kit/owed';
 import { Face, Note, Quorum } from '../kit/parts';
 import { Broken, RULE_BROKEN, stoppingAt } from '../rules/standing';
 import { briefly, count, duration, joined, t, when } from '../words';
@@ -275,6 +275,11 @@ export function Now({ of }: { of: Case }) {
               {t('It has stopped, because a rule is not met.', '因不符合规则而暂停。')}
               <Broken results={stoppingAt(standing, it.node)} standing={standing} />
             </>
+          ) : it.code === NOT_EARNED && standing.owed.length > 0 && !lacksApproval(standing) ? (
+            t(
+              'It has stopped, because a payment may have been made already. An administrator has to check that.',
+              '因为可能已经付过款而暂停，需要管理员核对。',
+            )
           ) : it.code === NOT_EARNED ? (
             t(
               'It has stopped, because an approval is missing. An administrator can ask again, or waive it.',

@@ -11,7 +11,7 @@ import { Asking, Entry, textIn } from '../kit/asking';
 import { closeDialog, Dialog, openDialog, toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { useKeys } from '../kit/keys';
-import { NOT_EARNED, Owed } from '../kit/owed';
+import { lacksApproval, NOT_EARNED, Owed } from '../kit/owed';
 import { Original, Refusal } from '../kit/parts';
 import { RULE_BROKEN } from '../rules/standing';
 import { capital, clockWithSeconds, count, duration, isChinese, number, since, t } from '../words';
@@ -101,31 +101,41 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
   );
 }
 
+/** The debts, and the engine's own words. Those are open unless asking again is all there is to do. */
+const Missing = ({ standing, incident }: { standing: Schema['Standing']; incident: Incident }) => (
+  <div>
+    {standing.owed.length > 0 && <Owed debts={standing.owed} definition={definitionOf(standing)} />}
+    <Original text={incident.message} isOpen={!standing.owed.length || standing.owed.some(it => it.needs_move)} />
+  </div>
+);
+
 function Waive({ opened, incident }: { opened: Instance; incident: Incident }) {
   const { standing } = useFresh(opened);
   const name = definitionOf(standing)?.nameOf(incident.node) ?? incident.node;
+  const mayPayAgain = !lacksApproval(standing) || standing.owed.some(it => it.kind === 'payment');
   const waive = async (fields: FormData) => {
     await order(incident, { skip: true, reason: textIn(fields, 'reason') });
     return t('It is waived.', '已免除。');
   };
   return (
     <Asking title={t('Waive', '免除')} confirm={t('Waive and go on', '免除并继续')} destroys act={waive}>
-      <p class="q">
-        {standing.owed.length
-          ? t(
-              'The request goes on as approved, although this is missing. The record names you.',
-              '虽然缺少下列审批，申请仍会按已通过继续。操作记录会写明由你免除。',
-            )
-          : t(
-              `The request goes on with “${name}”. If that pays, it pays now, even if it has paid before. The record names you.`,
-              `申请将从“${name}”继续。如果这一步是付款，即使之前付过也会再付。操作记录会写明由你免除。`,
-            )}
-      </p>
-      {standing.owed.length ? (
-        <Owed debts={standing.owed} definition={definitionOf(standing)} />
-      ) : (
-        <Original text={incident.message} isOpen />
+      {lacksApproval(standing) && (
+        <p class="q">
+          {t(
+            'The request goes on as approved, although this is missing. The record names you.',
+            '虽然缺少下列审批，申请仍会按已通过继续。操作记录会写明由你免除。',
+          )}
+        </p>
       )}
+      {mayPayAgain && (
+        <p class="q">
+          {t(
+            `The request goes on with “${name}”. If that pays, it pays now, even if it has paid before. The record names you.`,
+            `申请将从“${name}”继续。如果这一步是付款，即使之前付过也会再付。操作记录会写明由你免除。`,
+          )}
+        </p>
+      )}
+      <Missing standing={standing} incident={incident} />
       <Entry label={t('Reason', '原因')} name="reason" required />
     </Asking>
   );
@@ -186,10 +196,9 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
   const why = standing.suspension ? t('Resume the instance first.', '请先恢复实例。') : undefined;
   const isUnearned = incident.code === NOT_EARNED;
   const hasNobody = incident.code === 'NO_PARTICIPANT';
-  const toMove = isUnearned ? standing.owed.find(it => it.needs_move) : undefined;
-  // What stops only this step, such as an earlier payment, is not among the debts of the request.
-  const isOwed = isUnearned && standing.owed.length > 0;
-  const asks = isOwed && !toMove;
+  const toMove = isUnearned ? standing.owed.find(it => it.needs_move && it.kind !== 'payment') : undefined;
+  const isOwed = isUnearned && lacksApproval(standing);
+  const asks = isOwed && !standing.owed.some(it => it.needs_move);
   const retry = asks ? t('Ask again', '重新审批') : isUnearned ? t('Check again', '重新核对') : t('Try again', '重试');
   const Otherwise = isUnearned ? Waive : ChangeAndTry;
   const again = async () => {
@@ -224,21 +233,7 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
         </h2>
         <span class="f nw">{t(`${ago} ago`, `${ago}前`)}</span>
       </div>
-      {isOwed ? (
-        <Owed debts={standing.owed} definition={definitionOf(standing)} />
-      ) : isUnearned ? (
-        <div>
-          <p>
-            {t(
-              'It is held back, for example because a payment may have been made already. Read why before you waive this.',
-              '这一步被拦下了，例如因为可能已经付过款。免除之前请先看清原因。',
-            )}
-          </p>
-          <Original text={incident.message} isOpen />
-        </div>
-      ) : (
-        <Cause incident={incident} />
-      )}
+      {isUnearned ? <Missing standing={standing} incident={incident} /> : <Cause incident={incident} />}
       {attempts.length > 0 && (
         <ul class="attempts">
           {attempts.slice(-ATTEMPTS_SHOWN_MAX).map(it => (

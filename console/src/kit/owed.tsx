@@ -21,10 +21,14 @@ function debtWords({ kind, people, names, needs_move }: Schema['Debt'], definiti
       ? t(`${fields} changed after this step was passed`, `经过此环节之后${fields}有改动`)
       : t(`${fields} changed after the approval`, `审批之后${fields}有改动`),
     check: t(`a check of ${fields} fails`, `${fields}没有通过校验`),
+    payment: t('a payment may have been made already', '可能已经付过款'),
     signature: who ? t(`${who} must sign`, `需要${who}签名`) : t('a signature is missing', '缺少签名'),
   };
   return words[kind] ?? (who ? t(`${who} must decide`, `需要${who}审批`) : t('not decided yet', '还没有审批'));
 }
+
+/** True if more is missing than the undoing of an earlier payment. */
+export const lacksApproval = ({ owed }: Schema['Standing']) => owed.some(it => it.kind !== 'payment');
 
 /** The debts that are not simply the open tasks. */
 export const beyondOpen = ({ owed, current_nodes }: Schema['Standing']) =>

@@ -293,6 +293,16 @@ impl DecisionModel {
         Some(found)
     }
 
+    /// The names of the outputs of a decision's table.
+    #[must_use]
+    pub fn output_names(&self, id_or_name: &str) -> Vec<&str> {
+        let Some(Offered::Decision(index)) = self.offer(id_or_name).map(|it| &it.what) else {
+            return Vec::new();
+        };
+        let outputs = self.table_of(self.decision(*index)).into_iter().flat_map(|it| &it.outputs);
+        outputs.filter_map(|it| it.name.as_deref()).collect()
+    }
+
     fn texts_of<'m>(&'m self, decision: &'m Decision) -> Option<DecisionTexts<'m>> {
         let (variable, columns) = (&*decision.variable, Vec::new());
         let mut texts = DecisionTexts { variable, columns, results: Vec::new(), aggregates: false };

@@ -33,7 +33,7 @@ pub fn debts_left_behind(model: &Model, instance: &Instance) -> Vec<(Waived, Str
         let mut readable = refusals::standing(ctx, None);
         readable.retain(|it| it.may_be_read(ctx, &tokens));
         let is_left = |it: &&Entry| match it.kind {
-            DebtKind::Value | DebtKind::Check => false,
+            DebtKind::Value | DebtKind::Check | DebtKind::Payment => false,
             DebtKind::Refusal => {
                 !occupied.contains(&it.element) && readable.iter().all(|own| own.entry.id != it.id)
             }

@@ -199,8 +199,12 @@ impl<'a> Ctx<'a> {
         limits: &'a Limits,
         command: &Command,
     ) -> Self {
+        let definition = match command {
+            Command::Start(start) => &start.definition,
+            _ => before.definition(),
+        };
         Self {
-            model,
+            model: model.with_outputs(library, definition, limits),
             library,
             limits,
             now,

@@ -50,6 +50,7 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Optio
             binding: binding(context, (node, spot), "decisionRef")?,
             result: result_variable(context, node),
             mapping: result_mapping(context, (node, spot))?,
+            outputs: Vec::new(),
         };
         return Some(ElementKind::BusinessRuleTask(Box::new(rule)));
     }
@@ -78,6 +79,7 @@ fn read_zeebe<'a>(context: &mut Context<'a>, (called, spot): At<'a>) -> Option<E
         binding: zeebe_binding(context, (called, spot))?,
         result: context.plain(called, "resultVariable").map(|found| found.value.to_owned()),
         mapping: DecisionMapping::AsIs,
+        outputs: Vec::new(),
     };
     Some(ElementKind::BusinessRuleTask(Box::new(rule)))
 }
@@ -108,6 +110,7 @@ pub(super) fn read_dmn<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> O
         binding: if same { Binding::Deployment } else { Binding::Latest },
         result: None,
         mapping: DecisionMapping::Variables,
+        outputs: Vec::new(),
     };
     Some(ElementKind::BusinessRuleTask(Box::new(rule)))
 }

@@ -233,6 +233,15 @@ pub struct BusinessRule {
     pub result: Option<String>,
     /// The form of the result.
     pub mapping: DecisionMapping,
+    /// The variables of [`DecisionMapping::Variables`]. Only the decision names them, so an import leaves this empty.
+    pub outputs: Vec<String>,
+}
+
+impl BusinessRule {
+    /// The variables that take its results.
+    pub fn results(&self) -> impl Iterator<Item = &str> {
+        self.result.iter().chain(&self.outputs).map(String::as_str)
+    }
 }
 
 /// The form of a decision's result (`mapDecisionResult` of Camunda 7).

@@ -405,7 +405,9 @@ pub(super) fn was_approved_in_another_process(
 
 /// The variables that a called instance guards, and of which the caller has values that nobody there has approved.
 pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
-    not_handed_back(ctx, spot).or_else(|| overwritten(ctx, spot))
+    not_handed_back(ctx, spot)
+        .or_else(|| overwritten(ctx, spot))
+        .or_else(|| calls::recalculated(ctx, spot))
 }
 
 /// Those to which the call has handed back something else. What a guard has entered with their vote is approved.

@@ -7,6 +7,7 @@ mod names;
 mod results;
 mod own_values;
 mod withheld;
+mod recalculated;
 mod unasked;
 mod other_people;
 
@@ -36,9 +37,10 @@ pub(crate) use names::{gets_as_it_is, handed, is_shared};
 pub(super) use names::{outer_name, renamed};
 pub(super) use other_people::have_chosen_people;
 pub(crate) use own_values::{in_caller, inputs, outputs};
+pub(super) use recalculated::recalculated;
 pub(crate) use results::{
-    computes, has_guards, has_guards_below, has_rules, is_any_caller, is_named_by_called,
-    is_named_by_callers, keeps, leads_to_payment, records_work,
+    computes, has_below, has_guards, has_guards_below, has_rules, is_any_caller,
+    is_named_by_called, is_named_by_callers, is_payment_in, keeps, leads_to_payment, records_work,
 };
 use results::{elements, is_any_reached};
 pub(super) use unasked::is_guarded_by_callers;

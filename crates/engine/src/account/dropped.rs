@@ -119,7 +119,11 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     }
     for vote in state.decisions() {
         let earlier = found.remove(&vote.element);
-        if let Some(undone) = vote.undone.as_ref().filter(|it| is_going_back(it.operation)) {
+        if let Some(undone) = vote
+            .undone
+            .as_ref()
+            .filter(|it| is_going_back(it.operation) || outlasts_move(ctx, vote))
+        {
             let earlier = earlier.filter(|it| it.undone_at == undone.revision);
             let say = Say {
                 at: earlier.map_or(vote.revision, |it| it.at),
@@ -213,7 +217,16 @@ fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 fn outlasts_return(ctx: &Ctx<'_>, vote: &Transition) -> bool {
     let counts =
         |by: &str| by != vote.operator || (guards(ctx, vote.element) && !is_retracted(vote));
-    objections::undoer(vote).is_some_and(counts)
+    objections::undoer(vote).is_some_and(counts) || outlasts_move(ctx, vote)
+}
+
+/// True for the refusal of a guard that an administrator's move has undone. That waives only the nodes that it passes
+/// over.
+fn outlasts_move(ctx: &Ctx<'_>, vote: &Transition) -> bool {
+    let how = vote.undone.as_ref().map(|it| it.operation);
+    matches!(how, Some(UndoneBy::Back(kind)) if kind.is_of_administrator())
+        && refuses(vote)
+        && guards(ctx, vote.element)
 }
 
 /// True for a refusal that was the last word of its node. It is not if the node, or somebody before it, has decided

@@ -3,10 +3,11 @@
 //! That silence is for the values at the time of the event. And it is no answer of somebody who has had a say, and
 //! is to be asked again: the event did not wait for them anew.
 
-pub(super) mod cut_appeals;
+mod cut_appeals;
 pub(crate) mod left_behind;
 mod open_votes;
 mod other_way;
+pub(super) mod terminated;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -194,6 +195,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         (state.visits_that_stand(), way::current(ctx.model.definition(), state, None));
     let is_date = it.triggers.iter().any(|it| matches!(it, Trigger::Timer(Timer::Date(_))));
     let began = if is_date { 0 } else { own.iter().map(|it| it.gave).fold(it.since, u64::min) };
+    let appeals = Vec::from_iter(cut_appeals::of(ctx, it).into_iter().map(|it| it.visit(state)));
     let is_owed = |node: &ElementIndex| {
         let visits = all.iter().map(|it| it.1).filter(|it| it.element == *node);
         let decided = visits.filter(|it| it.done.is_some() || !it.called.is_empty());
@@ -202,6 +204,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         let is_refused = |it: &Visit| has_refused(ctx, it) && is_meanwhile(it.gave);
         let mut runs = current.iter().map(|it| it.visit(state)).filter(|it| it.element == *node);
         last.is_some_and(is_refused)
+            || appeals.iter().any(|it| it.element == *node && is_meanwhile(it.gave))
             || (is_paid
                 && (runs.any(is_refused) || objections::is_being_reworked(ctx, *node, it.at)))
             || is_owed_in_call(ctx, it, *node, is_paid)
@@ -224,7 +227,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     let still_counts = |node: &ElementIndex| !is_overruled(ctx, it, *node);
     let mut ahead = ahead(ctx, it);
     ahead.extend(it.element.filter(|node| is_owed_in_call(ctx, it, *node, is_paid)));
-    ahead.extend(cut_appeals::of(ctx, it).iter().map(|it| it.visit(state).element));
+    ahead.extend(appeals.iter().map(|it| it.element));
     ahead.into_iter().filter(decides).filter(is_owed).filter(still_counts).collect()
 }
 
@@ -420,7 +423,11 @@ fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex, is_against_refusa
 /// True if a node guards a value that has changed, and nobody who has approved at these visits does.
 pub(super) fn misses_change(ctx: &Ctx<'_>, node: ElementIndex, since: &[&Visit]) -> bool {
     let approvers = Vec::from_iter(since.iter().filter(|it| has_approved(ctx, it)));
-    let said = ctx.state().decisions().iter().rfind(|it| it.element == node).map(|it| it.revision);
+    let votes =
+        ctx.state().decisions().iter().filter(|it| it.element == node).map(|it| it.revision);
+    let calls =
+        objections::calls(ctx).into_iter().filter(|it| it.call == node).map(|it| it.began_at);
+    let said = votes.max().or(calls.min());
     let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, said.unwrap_or(0), 0);
     changed.iter().filter(|it| said.is_some() || it.was_set()).any(|it| {
         let guards = |at| choices::concerns(ctx, at, &it.name, false);

@@ -11,9 +11,9 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex};
 use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
-    elsewhere, handed_in, interrupted, kept_branches, levels, locals, lost_events, open_work,
-    paid_before, pays, recount, refusals, rests, tokens, tried_payments, unfinished_calls, waivers,
-    way,
+    elsewhere, handed_in, interrupted, jumped_over, kept_branches, levels, locals, lost_events,
+    open_work, paid_before, pays, recount, refusals, rests, tokens, tried_payments,
+    unfinished_calls, waivers, way,
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
@@ -21,7 +21,7 @@ use crate::data::fields::put_off::failed_put_off;
 use crate::element::compensation::is_handler;
 use crate::event::{DebtKind, IncidentCode};
 use crate::flow::region;
-use crate::instance::{Instance, Measure};
+use crate::instance::{Incident, Instance, Measure};
 use crate::key::LocalId;
 
 /// All that the account lacks on the way to a branch, or anywhere.
@@ -71,9 +71,8 @@ fn failed_checks(ctx: &Ctx<'_>) -> Option<Entry> {
 pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
     let mut found = approvals_missing_at(ctx, branch, element);
     if pays(ctx.element(element)) && !is_handler(ctx.state(), branch) {
-        let more = paid_before::before_payment(ctx, branch, element).into_iter();
         let is_ordinary = || can_approve(ctx.model.definition(), Point::In(element), None);
-        found.extend(more.chain(levels::outdated::owed(ctx)).filter(|_| is_ordinary()));
+        found.extend(paid_before::before_payment(ctx, branch, element).filter(|_| is_ordinary()));
     }
     found
 }
@@ -113,6 +112,13 @@ fn approvals_missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -
         found.extend(beside);
         found.extend(elsewhere::of_callers(ctx, branch));
         found.extend(combined::appeals::unheard_in_call(ctx));
+        let is_ordinary = || can_approve(ctx.model.definition(), Point::In(element), None);
+        let more = levels::outdated::owed(ctx).into_iter().chain(jumped_over::owed(
+            ctx,
+            Some(branch),
+            &found,
+        ));
+        found.extend(more.filter(|_| is_ordinary()));
     }
     found.retain(|it| super::concerns_handler(ctx.state(), branch, it));
     if found.is_empty() {
@@ -197,10 +203,19 @@ pub(crate) fn missing_at_end(ctx: &Ctx<'_>, element: ElementIndex) -> Vec<Entry>
         interrupted::means_approval(ctx, it.element, outcome) && !unfinished_calls::is_met(ctx, it)
     });
     found.extend(others);
-    found.extend(interrupted::cut_appeals::before_end(ctx, element, outcome));
+    found.extend(interrupted::terminated::owed(ctx, element, outcome));
     found.extend(paid_before::before_end(ctx, element));
     found.extend(levels::outdated::owed(ctx));
+    found.extend(jumped_over::owed(ctx, None, &found));
     found
+}
+
+/// What the check misses now at the place of its incident.
+pub(crate) fn missing_for(ctx: &Ctx<'_>, incident: &Incident) -> Vec<Entry> {
+    match incident.activity {
+        Some(_) => missing_at(ctx, incident.branch, incident.element),
+        None => missing_at_end(ctx, incident.element),
+    }
 }
 
 /// Raises the incident for that. True if it did.
@@ -230,7 +245,7 @@ pub(super) fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
 fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
     let node = &ctx.element(debt.element).id;
     let is_task = matches!(ctx.element(debt.element).kind, ElementKind::UserTask(_));
-    if paid_before::is_debt(debt) {
+    if debt.kind == DebtKind::Payment {
         return paid_before::ways_out(ctx, debt);
     }
     if waivers::is_outdated(ctx, debt) {
@@ -263,6 +278,9 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
         let ways = match debt.kind {
             _ if debt.id != calls::OF_CALLERS && back::would_pay_again(ctx, debt) => {
                 "to ask again would pay again, so reroute the instance, or skip this incident"
+            }
+            DebtKind::Value if jumped_over::is_debt(ctx, debt) => {
+                "resolve this incident with the new result, or skip it"
             }
             DebtKind::Value if debt.retry.is_none() => "then resolve this incident, or skip it",
             DebtKind::Decision if debt.id == calls::OF_CALLERS => {

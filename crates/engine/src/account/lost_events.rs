@@ -2,7 +2,7 @@
 //! wait may end in another way, for example by its timer. Whoever the event had led to is still owed. If a person takes
 //! the flow back, that holds for the guards who have not approved the present values.
 
-use bpmn::{ElementIndex, ElementKind, Mode, OnReject, Trigger};
+use bpmn::{Element, ElementIndex, ElementKind, Mode, OnReject, Trigger};
 
 use super::dropped::{self, OF_EARLIER_CALL};
 use super::recount::Retry;
@@ -124,19 +124,21 @@ fn has_said_otherwise(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 
 /// True for an approval beside the flow, and for no clerk's task. Its reject would stop a payment.
 pub(crate) fn may_stop_payment(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    let source = ctx.element(node);
-    matches!(source.kind, ElementKind::UserTask(_))
-        && !way::is_plain_task(source)
-        && rules_of(ctx, node).on_reject != OnReject::Line
+    let approves = |it: &Element| {
+        matches!(&it.kind, ElementKind::UserTask(task)
+            if task.approval.is_some() && task.rules().on_reject != OnReject::Line)
+    };
+    approves(ctx.element(node)) || calls::has_below(ctx, ctx.model, node, approves)
 }
 
-/// True for a task that guards nothing and needs one yes, if that was the last answer since it opened.
+/// True for a task that guards nothing and needs one yes, if that was the last answer since it opened. Likewise for a
+/// call beside the flow.
 fn is_settled(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    let (state, rules) = (ctx.state(), rules_of(ctx, node));
-    rules.guarded.is_empty()
-        && rules.mode == Mode::Any
-        && state.ever_added_at(node).next().is_none()
-        && matches!(ctx.element(node).kind, ElementKind::UserTask(_))
+    let is_task = matches!(ctx.element(node).kind, ElementKind::UserTask(_));
+    !choices::is_guard(ctx, node)
+        && rules_of(ctx, node).mode == Mode::Any
+        && ctx.state().ever_added_at(node).next().is_none()
+        && (is_task || !ctx.model.speaks_for_request(node))
         && last_say(ctx, node).is_some_and(|it| it.1)
 }
 

@@ -39,7 +39,8 @@ pub(crate) mod refused_ends;
 pub(crate) mod elsewhere;
 pub(crate) mod open_work;
 mod tried_payments;
-mod paid_before;
+pub(crate) mod paid_before;
+mod jumped_over;
 pub(crate) mod debts;
 mod dropped;
 pub(crate) mod lost_events;
@@ -57,7 +58,7 @@ use crate::back::Spot;
 use crate::command::Command;
 use crate::ctx::Ctx;
 use crate::element::compensation::is_handler;
-use crate::event::DebtKind;
+use crate::event::{DebtKind, IncidentCode};
 use crate::instance::{Instance, Measure};
 use crate::key::LocalId;
 use crate::library::NoLibrary;
@@ -166,6 +167,7 @@ impl Entry {
             DebtKind::Decision => format!("{node} lacks the approval{of}"),
             DebtKind::Step => format!("the temporary step{of} at {node} was not taken"),
             DebtKind::Check => format!("the check of {names} fails"),
+            DebtKind::Payment => format!("{node} follows a payment that nothing has undone"),
             DebtKind::Signature => format!("{node} lacks the signature{of}"),
         }
     }
@@ -249,8 +251,15 @@ pub fn owed(model: &Model, instance: &Instance) -> Vec<Debt> {
         needs_move: false,
     };
     let mut all = reading(model, instance, |ctx| {
-        let missing = last_check::missing(ctx, None).into_iter();
-        Vec::from_iter(missing.filter(|it| it.kind != DebtKind::Step).map(|it| Debt {
+        let mut missing = last_check::missing(ctx, None);
+        // Some debts show only at the payment or the end that they have stopped.
+        let stops = instance.incidents().values().filter(|it| it.code == IncidentCode::NotEarned);
+        for debt in stops.take(crate::CURRENT_MAX).flat_map(|it| last_check::missing_for(ctx, it)) {
+            if missing.iter().all(|it| (it.kind, it.element) != (debt.kind, debt.element)) {
+                missing.push(debt);
+            }
+        }
+        Vec::from_iter(missing.into_iter().filter(|it| it.kind != DebtKind::Step).map(|it| Debt {
             needs_move: !it.can_be_asked_again(ctx),
             ..debt(it.kind, it.element, it.people, it.names)
         }))

@@ -9,14 +9,14 @@ use super::recount::Retry;
 use super::{Entry, Point, called, calls, can_reach, choices, pays, rests, waivers};
 use crate::back::{Held, Spot, effects};
 use crate::ctx::Ctx;
-use crate::event::{DebtKind, Fate};
+use crate::event::{DebtKind, Fate, Waived};
 use crate::instance::{
-    Activity, Doer, EffectRecord, EffectState, Instance, Transition, Visit, VisitId,
+    Activity, Doer, EffectRecord, EffectState, Instance, Place, Transition, Visit, VisitId,
 };
 use crate::key::{Key, LocalId};
 use crate::{is_refusal, is_yes};
 
-/// The id of this debt among those of its kind.
+/// The id of this debt among those of its kind. That of a skipped refund is the revision at which its payment began.
 const ID: u64 = 0;
 
 /// The debt of a payment while one that the flow has gone back over stays.
@@ -69,9 +69,25 @@ pub(super) fn before_end(ctx: &Ctx<'_>, end: ElementIndex) -> Option<Entry> {
     )
 }
 
-/// True for those debts.
-pub(super) fn is_debt(debt: &Entry) -> bool {
-    (debt.kind, debt.id) == (DebtKind::Check, ID)
+/// The nodes that have paid, or whose calls have, each with whether the flow has gone back over that.
+pub(crate) fn nodes(ctx: &Ctx<'_>) -> Vec<(ElementIndex, bool)> {
+    let (state, held) = (ctx.state(), Held::of(ctx.model, ctx.state()));
+    let work = state.effects().records().iter().filter(|it| !made(ctx, *it.0, it.1).is_empty());
+    let work = work.map(|(visit, _)| (visit.0, !held.counts(state, *visit)));
+    work.chain(of_people(ctx).map(|it| (it.element, it.undone.is_some()))).collect()
+}
+
+/// An administrator has skipped failed work in a branch. If that is a refund, nobody knows that the money is back.
+pub(super) fn skipped_refund(ctx: &Ctx<'_>, before: &Instance, branch: LocalId) -> Option<Waived> {
+    let undoes = |it: LocalId| match before.branch(it).at {
+        Place::Activity(id) => Some(before.effects().undoing().get(&id)?.of),
+        _ => None,
+    };
+    let visit = before.branches_around(branch).filter_map(undoes).last()?;
+    let is_inside = |it: &ElementIndex| ctx.model.around(*it).any(|it| it == visit.0);
+    choices::all(ctx).filter(is_inside).find(|it| calls::leads_to_payment(ctx, *it))?;
+    let id = before.effects().get(visit)?.read_at;
+    Some(Waived { kind: DebtKind::Payment, element: visit.0, id })
 }
 
 /// What an administrator can do about one. A skip comes last.
@@ -98,9 +114,9 @@ pub(super) fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
 /// None if it was waived since a revision, and since the flow last went back.
 fn debt(ctx: &Ctx<'_>, (at, since): (ElementIndex, u64), reason: String) -> Option<Entry> {
     let account = ctx.state().account();
-    let is_waived = account.waived_at(DebtKind::Check, ID) > Some(account.cut_at().max(since))
-        && waivers::covers(ctx, DebtKind::Check, ID);
-    let entry = Entry::without_visit(DebtKind::Check, ctx.state(), at, ID);
+    let is_waived = account.waived_at(DebtKind::Payment, ID) > Some(account.cut_at().max(since))
+        && waivers::covers(ctx, DebtKind::Payment, ID);
+    let entry = Entry::without_visit(DebtKind::Payment, ctx.state(), at, ID);
     (!is_waived).then_some(Entry { reason: Some(reason), retry: Some(Retry::Impossible), ..entry })
 }
 
@@ -121,7 +137,21 @@ fn dropped(ctx: &Ctx<'_>) -> Vec<String> {
         !held.counts(state, **visit) && children(it).iter().all(|it| !standing.contains(it))
     });
     let jobs = records.flat_map(|(visit, it)| made(ctx, *visit, it));
-    jobs.chain(of_people(ctx).filter(|it| it.undone.is_some()).map(|it| id(ctx, it))).collect()
+    let cashiers = of_people(ctx).filter(|it| it.undone.is_some()).map(|it| id(ctx, it));
+    jobs.chain(cashiers).chain(forgotten(ctx)).collect()
+}
+
+/// The tasks that pay and were undone, if the instance no longer keeps what was decided there.
+fn forgotten(ctx: &Ctx<'_>) -> impl Iterator<Item = String> {
+    let state = ctx.state();
+    let is_forgotten = move |&(node, (_, undone_at)): &(ElementIndex, (u32, u64))| {
+        matches!(ctx.element(node).kind, ElementKind::UserTask(_))
+            && pays(ctx.element(node))
+            && state.decisions_gap() >= undone_at
+            && state.decisions().iter().all(|it| it.element != node)
+            && !is_refunded(ctx, node, 0)
+    };
+    state.lost_says().filter(is_forgotten).map(|it| ctx.element(it.0).id.clone())
 }
 
 /// The nodes that have paid at the last visit of the element where a branch is, if lines lead there again because
@@ -233,18 +263,20 @@ fn made(ctx: &Ctx<'_>, visit: VisitId, record: &EffectRecord) -> Vec<String> {
 /// The decisions by which people have paid, unless a handler undoes that. Whom they have added only approves.
 fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transition> {
     let state = ctx.state();
-    let is_refunded = move |vote: &Transition| {
-        let mut around = state.effects().records().iter().filter(|(visit, it)| {
-            it.revision > vote.revision && ctx.model.around(vote.element).any(|it| it == visit.0)
-        });
-        around.any(|it| effects::is_undone(ctx, *it.0))
-    };
     state.decisions().iter().filter(move |vote| {
         pays(ctx.element(vote.element))
             && vote.decision.as_deref().is_none_or(is_yes)
             && state.ever_added_at(vote.element).all(|it| it.person != vote.operator)
-            && !is_refunded(vote)
+            && !is_refunded(ctx, vote.element, vote.revision)
     })
+}
+
+/// True if a handler has undone a task, or something around it, since a revision.
+fn is_refunded(ctx: &Ctx<'_>, task: ElementIndex, since: u64) -> bool {
+    let mut around = ctx.state().effects().records().iter().filter(|(visit, it)| {
+        it.revision > since && ctx.model.around(task).any(|it| it == visit.0)
+    });
+    around.any(|it| effects::is_undone(ctx, *it.0))
 }
 
 fn id(ctx: &Ctx<'_>, vote: &Transition) -> String {

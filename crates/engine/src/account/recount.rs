@@ -22,7 +22,7 @@ pub(super) use self::first_round::{first_round, is_of_file};
 use self::history::History;
 pub(super) use self::steps::with_addition;
 use super::way::is_over;
-use super::{Entry, Point, called, calls, choices, derived, kept_branches, rests, way};
+use super::{Entry, Point, by_people, called, calls, choices, derived, kept_branches, rests, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -340,9 +340,13 @@ impl<'c, 'a> Recount<'c, 'a> {
             matches!(source.kind, ElementKind::CallActivity(_))
                 || model::results(source).any(|it| it == &**name)
         };
+        // A called process knows nothing of the levels that its caller counts.
+        let is_moved_in_call = write.by.is_some_and(|it| !it.visit(ctx.state()).called.is_empty())
+            && self.behind_level(write).is_some()
+            && by_people::is_theirs(ctx, write.change, name);
         if &**name == DECISION
             || OUTCOME_VARIABLES.contains(&&**name)
-            || write.by.is_some_and(is_result)
+            || (write.by.is_some_and(is_result) && !is_moved_in_call)
         {
             return;
         }
@@ -354,7 +358,7 @@ impl<'c, 'a> Recount<'c, 'a> {
             let cause = Cause { undone_at: Some(write.at), is_certain: true, ..Cause::default() };
             let for_kept = self.result_for_kept(name).map(|it| (it, cause.clone()));
             for_kept.or(known).or(Some((write.before.clone(), cause)))
-        } else if write.change.is_by_person() && !is_offered(ctx, name) {
+        } else if (write.change.is_by_person() || is_moved_in_call) && !is_offered(ctx, name) {
             self.overwritten(write, known)
         } else {
             let by = write.by.map(|it| it.visit(ctx.state()));

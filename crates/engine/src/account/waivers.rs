@@ -14,15 +14,18 @@ pub(crate) use self::values::{
 };
 use super::way::is_decision;
 use super::{
-    Entry, Point, called, calls, can_approve, can_reach, choices, refusals, rests, still_to_come,
-    tokens, way,
+    Entry, Point, called, calls, can_approve, can_reach, choices, paid_before, refusals, rests,
+    still_to_come, tokens, way,
 };
+use crate::approval::lost_refusals::refuses;
 use crate::command::InstanceAction;
 use crate::ctx::Ctx;
+use crate::element::compensation::is_handler;
 use crate::event::{
     BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
     WentBack,
 };
+use crate::flow::region;
 use crate::instance::{ActivityState, Call, Instance, Measure, Place, Visit};
 use crate::key::LocalId;
 use crate::{back, is_refusal};
@@ -80,6 +83,7 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     let Some(went) = went.cloned() else { return without_move(ctx, before, by) };
     ctx.resolve_incidents(|it| it.code.is_of_last_check() && it.activity.is_none());
     let mut after = tokens(ctx.state());
+    after.retain(|it| !only_undoes(ctx.state(), it.0));
     for (branch, at) in &mut after {
         if ctx.state().branch(*branch).at == Place::Moving {
             *at = Point::In(went.to);
@@ -93,7 +97,7 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     debts.extend(read.iter().map(|it| named(ctx, it)));
     tasks_passed_over(ctx, before, &ahead, &mut debts);
     steps_passed_over(ctx, &ahead, &mut debts);
-    added_before_new_round(ctx, before, went.to);
+    added_before_new_round(ctx, before, &went);
     values_of_callers(ctx, before, went.to, &mut debts);
     for_new_values(ctx, before, &after, &mut debts);
     // Below its level, a move waives every refusal, as it did in release 0.1.0.
@@ -153,6 +157,16 @@ fn without_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
         }
         Some(_) => {}
     }
+    let skipped = mended.filter(|it| it.1 && !it.0.code.is_of_last_check());
+    if let Some(refund) =
+        skipped.and_then(|it| paid_before::skipped_refund(ctx, before, it.0.branch))
+    {
+        let id = &ctx.element(refund.element).id;
+        let message =
+            format!("this is waived: {id} is not undone, so another payment needs a waiver too");
+        ctx.warn(WAIVED, Some(refund.element), message);
+        debts.push(refund);
+    }
     if let Some((_, at)) = tokens(before).first() {
         values_of_callers(ctx, before, at.element(), &mut debts);
     }
@@ -176,7 +190,9 @@ impl Ahead {
     fn of(ctx: &Ctx<'_>, before: &Instance, went: &WentBack, after: &[(LocalId, Point)]) -> Self {
         let (state, definition) = (ctx.state(), ctx.model.definition());
         let alone = ctx.events().iter().find_map(|event| match event {
-            Event::Token(TokenEvent::BranchOpened(it)) if is_scope(state, it.region) => {
+            Event::Token(TokenEvent::BranchOpened(it))
+                if is_scope(state, it.region) && !only_undoes(state, it.branch) =>
+            {
                 Some(it.branch)
             }
             _ => None,
@@ -201,6 +217,14 @@ impl Ahead {
     fn passes_over(&self, node: ElementIndex) -> bool {
         self.before.contains(&node) && !self.awaited.contains(&node)
     }
+}
+
+/// True for a branch that a move has opened for a compensation handler. It is no part of the flow.
+fn only_undoes(state: &Instance, id: LocalId) -> bool {
+    let branch = state.branch(id);
+    is_handler(state, id)
+        || (branch.path.is_empty()
+            && matches!(branch.at, Place::Activity(it) if region::undoes(state, it)))
 }
 
 /// True for a process or an activity. Unlike those of a fork, its branches never join.
@@ -314,26 +338,31 @@ fn steps_passed_over(ctx: &mut Ctx<'_>, ahead: &Ahead, debts: &mut Vec<Waived>) 
 }
 
 /// Names the added approvers who have not approved, if the move begins a new round before their task.
-fn added_before_new_round(ctx: &mut Ctx<'_>, before: &Instance, to: ElementIndex) {
+fn added_before_new_round(ctx: &mut Ctx<'_>, before: &Instance, went: &WentBack) {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let closed =
         before.activities().having(Measure::Tasks).filter(|it| state.task(*it.0).is_none());
-    let mut told = Vec::new();
-    for (id, open) in closed {
+    let items = closed.flat_map(|it| before.task(*it.0)).flat_map(|it| it.items.keys());
+    let open = items.filter_map(|it| before.added_approver(*it));
+    let mut owed = BTreeSet::from_iter(
+        open.filter(|it| it.1.approved_at.is_none()).map(|it| (it.0.1, it.1.person)),
+    );
+    let visits = before.visits_that_stand().into_iter().map(|it| it.1);
+    let undone = visits.filter(|it| {
+        went.path.iter().any(|own| (own.element, own.visit) == (it.element, it.number))
+    });
+    let rejects = undone.flat_map(|it| &it.decided).filter(|it| {
+        refuses(it) && before.ever_added_at(it.element).any(|added| added.person == it.operator)
+    });
+    owed.extend(rejects.map(|it| (it.element, it.operator.clone())));
+    owed.retain(|(node, _)| {
         let comes_before = |at: Point| {
             is_decision(ctx.element(at.element()))
-                && still_to_come(definition, &[at]).contains(&open.element)
+                && still_to_come(definition, &[at]).contains(node)
         };
-        if can_reach(definition, [Point::In(to)], Some(open.element)).into_iter().any(comes_before)
-        {
-            let items = before.task(*id).into_iter().flat_map(|it| it.items.keys());
-            let owed = items.filter_map(|it| before.added_approver(*it));
-            told.extend(
-                owed.filter(|it| it.1.approved_at.is_none()).map(|it| (open.element, it.1.person)),
-            );
-        }
-    }
-    for (node, person) in told {
+        can_reach(definition, [Point::In(went.to)], Some(*node)).into_iter().any(comes_before)
+    });
+    for (node, person) in owed {
         let id = &ctx.element(node).id;
         let message =
             format!("this is waived: {person} was added at {id}, and is not asked in a new round");

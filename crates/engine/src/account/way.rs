@@ -120,6 +120,19 @@ fn is_beside(state: &Instance, runs: &[LocalId], branch: LocalId) -> bool {
     })
 }
 
+/// A visit and those around it.
+pub(super) fn outwards(state: &Instance, spot: Spot) -> impl Iterator<Item = Spot> {
+    std::iter::successors(Some(spot), |it| visit_around(state, *it))
+}
+
+/// The visit that has opened the region of another.
+fn visit_around(state: &Instance, spot: Spot) -> Option<Spot> {
+    let region = state.branch(spot.branch).region;
+    let branch = state.region(region).parent?;
+    let index = state.branch(branch).path.iter().rposition(|it| it.region == Some(region))?;
+    Some(Spot { branch, index })
+}
+
 /// True if the work of a visit is over, and its token has gone on or chosen its lines.
 pub(crate) fn is_over(state: &Instance, spot: Spot) -> bool {
     let (branch, visit) = (state.branch(spot.branch), spot.visit(state));

@@ -5,11 +5,13 @@ use bpmn::{BusinessRule, DecisionMapping, ElementIndex};
 use expr::{Scope, Value};
 
 use super::call_activity;
+use crate::account::calls;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::data_object;
 use crate::data::evaluate::{self, text};
 use crate::event::{DecisionEvaluated, IncidentCode, MatchedRules};
+use crate::instance::{Change, Occasion, is_digest};
 use crate::key::LocalId;
 use crate::library;
 use crate::rejection::Rejection;
@@ -23,7 +25,8 @@ pub(super) fn work(
     rule: &BusinessRule,
 ) -> Result<(), Rejection> {
     let decided = decide(ctx, branch, rule, &evaluate::scope(ctx, branch)).and_then(|found| {
-        let variables = variables_of(rule, found.result.clone());
+        let mut variables = before_earlier_rounds(ctx, element, rule);
+        variables.extend(variables_of(rule, found.result.clone()));
         let place = ctx.place_of_results(branch, element);
         data_object::check_computed(ctx, place, &variables)?;
         Ok((found, variables))
@@ -57,6 +60,29 @@ fn variables_of(rule: &BusinessRule, result: Value) -> Variables {
     }
 }
 
+/// What the outputs of Flowable's task were before it set them. They get that back if no rule matches any more. A round of
+/// a drawn loop keeps them, as in Flowable, unless there are guards.
+fn before_earlier_rounds(ctx: &Ctx<'_>, element: ElementIndex, rule: &BusinessRule) -> Variables {
+    let state = ctx.state();
+    if rule.outputs.is_empty() || state.visits(element) < 2 {
+        return Variables::new();
+    }
+    let mut keepers = Vec::from_iter(state.visits_that_stand().into_iter().map(|it| it.1));
+    keepers.retain(|it| it.region.is_none() && (it.element != element || !calls::has_guards(ctx)));
+    let is_own = |(at, change): &(u64, &Change)| {
+        (change.occasion, &change.writer) == (Occasion::Other, &None)
+            && keepers.iter().all(|it| !(it.gave..it.left).contains(at))
+    };
+    let changes = Vec::from_iter(state.account().changes_at(0));
+    let before = |name: &String| {
+        let of_name = |it: &Change| it.before.iter().find(|it| *it.0 == **name).cloned();
+        let newest = changes.iter().rev().filter(|it| of_name(it.1).is_some());
+        let (name, value) = of_name(newest.take_while(|it| is_own(it)).last()?.1)?;
+        Some((name, value.filter(|it| !is_digest(it)).unwrap_or_default()))
+    };
+    rule.outputs.iter().filter_map(before).collect()
+}
+
 struct Decided {
     decision: String,
     version: u32,
@@ -71,7 +97,10 @@ pub(crate) fn decided(
     rule: &BusinessRule,
     inputs: &dyn Scope,
 ) -> Result<Variables, String> {
-    decide(ctx, branch, rule, inputs).map(|found| variables_of(rule, found.result))
+    let found = decide(ctx, branch, rule, inputs)?;
+    // If no rule matches, nothing is set.
+    let unset = rule.outputs.iter().map(|it| (it.as_str().into(), Value::Null));
+    Ok(unset.chain(variables_of(rule, found.result)).collect())
 }
 
 /// False if the library lacks the decision, as it does for those who only read an instance.

@@ -61,6 +61,8 @@ pub enum DebtKind {
     Signature,
     /// A check of the form fails, and nobody is left whom it could be shown to.
     Check,
+    /// The flow has gone back over a payment that nothing has undone.
+    Payment,
 }
 
 impl DebtKind {
@@ -76,6 +78,7 @@ impl DebtKind {
             Self::Step => "step",
             Self::Signature => "signature",
             Self::Check => "check",
+            Self::Payment => "payment",
         }
     }
 }

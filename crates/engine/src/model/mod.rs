@@ -14,6 +14,7 @@ pub(crate) mod reach;
 mod sources;
 mod dependence;
 mod side_branches;
+mod table_outputs;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
@@ -67,6 +68,10 @@ pub struct Model {
     runs: BTreeMap<ElementIndex, RunNames>,
     /// Found when they are first needed, once all expressions are parsed.
     derivations: OnceLock<Vec<dependence::Derivation>>,
+    /// The tasks whose variables only their decisions name.
+    open_tables: Vec<ElementIndex>,
+    /// The same model with other such names.
+    variant: OnceLock<Box<Model>>,
     form: ReadyForm,
     node_forms: node_forms::ReadyNodeForms,
 }
@@ -141,6 +146,8 @@ impl Model {
                 .filter_map(crate::approval::verdict::name)
                 .map(str::to_owned)
                 .collect(),
+            open_tables: table_outputs::open_tables(&definition),
+            variant: OnceLock::new(),
             definition,
             feel,
             uel,

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use bpmn::{
-    Approval, Element, ElementIndex, ElementKind, FieldAccess, HttpDialect, ServiceTask,
-    SourcePosition, Text, Veto, Who,
+    Approval, Definition, Element, ElementIndex, ElementKind, FieldAccess, HttpDialect,
+    ServiceTask, SourcePosition, Text, Veto, Who,
 };
 
 use super::misspelt_names::{like, written};
@@ -75,7 +75,10 @@ impl Lookup<'_> {
         let element = self.model.definition.element(at);
         let place = (element.id.as_str(), element.position);
         for name in rules.guarded.iter().filter(|name| *name != "*") {
-            self.variable(place, "guarded", name);
+            match self.column(name) {
+                Some(meant) => self.report(place, "guarded", name, "whole variable", Some(&meant)),
+                None => self.variable(place, "guarded", name),
+            }
         }
         for name in rules.requires.iter().filter(|name| *name != "*") {
             // This rule looks at whole variables.
@@ -103,6 +106,17 @@ impl Lookup<'_> {
             }
         }
         self.veto(place, rules);
+    }
+
+    /// The full name of a column, if nothing else has its short one.
+    fn column(&self, name: &str) -> Option<String> {
+        let Definition { form, elements, .. } = &self.model.definition;
+        let table = form.iter().find(|it| it.columns.iter().any(|it| it.name == name))?;
+        let mut set = elements
+            .iter()
+            .flat_map(|it| super::results(it).chain(super::locals(it).map(String::as_str)));
+        (self.model.field(name).is_none() && set.all(|it| it != name))
+            .then(|| format!("{}.{name}", table.name))
     }
 
     /// Without a form, any variable may come with the start, so only a near miss gets a notice.

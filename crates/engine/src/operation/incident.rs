@@ -3,7 +3,7 @@
 use bpmn::ElementKind;
 
 use super::{check_admin, check_entered, dispatch};
-use crate::account::{Entry, last_check, refusals, waivers};
+use crate::account::{last_check, refusals, waivers};
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object::Place;
@@ -27,8 +27,9 @@ pub(crate) fn resolve(
     ctx.emit(IncidentResolved { incident: id });
     ctx.set_variables(incident.branch, variables);
     if incident.code == IncidentCode::NotEarned {
-        let oldest =
-            missing(ctx, &incident).into_iter().min_by_key(|it| it.spot.visit(ctx.state()).gave);
+        let oldest = last_check::missing_for(ctx, &incident)
+            .into_iter()
+            .min_by_key(|it| it.spot.visit(ctx.state()).gave);
         if !oldest.is_some_and(|debt| back::ask_again(ctx, &debt)) {
             go_on(ctx, &incident);
         }
@@ -92,7 +93,7 @@ pub(crate) fn mend(
     if mending.skips
         && incident.code == IncidentCode::NotEarned
         && is_job
-        && missing(ctx, &incident).is_empty()
+        && last_check::missing_for(ctx, &incident).is_empty()
     {
         let reason =
             "the payment only waits for another branch, so there is nothing to waive".to_owned();
@@ -110,19 +111,11 @@ pub(crate) fn mend(
     // A run of a loop ends at once, and needs the variables for its result.
     ctx.set_variables(incident.branch, &mending.variables);
     if incident.code == IncidentCode::NotEarned {
-        waivers::waive(ctx, &operator.user, &missing(ctx, &incident));
+        waivers::waive(ctx, &operator.user, &last_check::missing_for(ctx, &incident));
         go_on(ctx, &incident);
         return Ok(());
     }
     skip(ctx, &incident, &mending.variables)
-}
-
-/// What the last check misses now at the place of its incident.
-fn missing(ctx: &Ctx<'_>, incident: &Incident) -> Vec<Entry> {
-    match incident.activity {
-        Some(_) => last_check::missing_at(ctx, incident.branch, incident.element),
-        None => last_check::missing_at_end(ctx, incident.element),
-    }
 }
 
 /// Goes on with what the last check has stopped. It checks again.

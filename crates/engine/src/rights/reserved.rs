@@ -105,7 +105,7 @@ pub(super) fn is_of_node(model: &Model, name: &str) -> bool {
                     result.as_deref().filter(|_| model.read_by(expression).all(|it| **it != *name))
                 }
             },
-            ElementKind::BusinessRuleTask(rule) => rule.result.as_deref(),
+            ElementKind::BusinessRuleTask(rule) => rule.results().find(|it| *it == name),
             _ => None,
         };
         result == Some(name)

@@ -311,3 +311,20 @@ fn a_lower_source_of_what_it_guards_frees_a_request_of_a_refusal() {
     family.caller("complete n user=ines $amount=5; complete m user=max");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_caller_pays_no_other_value_than_the_called_form_has_calculated_for_its_guard() {
+    let law = "start s -> l\nuser l who=law +guarded=total -> e\nend e";
+    let caller =
+        format!("{}\nstart s -> c\nCALL\nflow c -> pay\njob pay pays=true -> e\nend e", form(""));
+    for (formula, is_paid) in [(SUM, true), ("amount / 8", false)] {
+        let mut family =
+            Family::start(&caller, &format!("{}\n{law}", form("").replace(SUM, formula)));
+        family.members[0].may_stop = true;
+        family.child("complete l user=law");
+        says(
+            &family.state(),
+            if is_paid { "pay" } else { "total was approved with another value" },
+        );
+    }
+}

@@ -36,6 +36,7 @@ fn a_name_that_is_no_field_gets_a_notice() {
         ("<quorate:field name='Salary' access='hidden'/>", "Write salary,"),
         ("<quorate:field name='Salary' access='required'/>", "Write salary,"),
         ("<quorate:approval guarded='items.prize'/>", "Write items.price,"),
+        ("<quorate:approval guarded='price'/>", "Write items.price,"),
         ("<quorate:approval requires='items.price'/>", "Write items,"),
         (
             "<quorate:handler events='task.submitted' jobType='j' variables='items.prize'/>",

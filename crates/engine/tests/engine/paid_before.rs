@@ -1,8 +1,11 @@
 //! A payment that the flow has gone back over is followed by no other, unless it was refunded or an administrator says so.
 
+use engine::{DebtKind, owed};
+
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
+use crate::support::{Driver, model};
 
 pub(crate) const PAID: &str = "pay may have paid before the flow went back";
 pub(crate) const OTHER_AMOUNT: &str = "amount has changed since pay paid";
@@ -241,4 +244,57 @@ fn a_deposit_that_was_jumped_over_holds_up_neither_the_rest_nor_the_end() {
     let mut family = approved(&process, IDLE);
     family.caller("complete-job pay; message m $amount=50; complete a user=cfo; complete-job rest");
     assert_eq!(family.state(), "completed e");
+}
+
+#[test]
+fn a_refund_that_was_skipped_frees_no_payment() {
+    let process = format!(
+        "{CFO} -> pay\n{JOB} -> b\nboundary u on=pay compensate=refund\njob refund undoes\n{BOB}"
+    );
+    let mut family = approved(&process, IDLE);
+    family.caller("complete-job pay; return b user=bob to=a; fail-job refund left=0");
+    says(&family.caller(&format!("mend #{} {SKIP}", family.incident())), "pay is not undone");
+    family.caller("complete a user=cfo");
+    says(&family.state(), PAID);
+    let Driver { model, instance, .. } = &family.members[0];
+    let debts = Vec::from_iter(owed(model, instance).into_iter().map(|it| (it.kind, it.node)));
+    assert_eq!(debts, [(DebtKind::Payment, "pay".to_owned())]);
+    family.caller(&format!("mend #{} {SKIP}", family.incident()));
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn the_payment_of_a_cashier_counts_after_many_later_decisions() {
+    let people = Vec::from_iter((0..25).map(|it| format!("p{it}")));
+    let vote = format!("user v who={} +mode=all -> b", people.join(","));
+    let mut family = approved(&format!("{CFO} -> pay\n{CASHIER} -> v\n{vote}\n{BOB}"), IDLE);
+    family.caller("complete pay user=kim");
+    for person in people {
+        family.caller(&format!("complete v user={person}"));
+    }
+    family.caller("return b user=bob to=a; complete a user=cfo");
+    says(&family.state(), PAID);
+}
+
+#[test]
+fn a_migration_is_refused_if_the_new_version_may_pay_the_same_again() {
+    let old = format!("{CFO} -> pay\n{JOB} -> b\n{BOB}");
+    let (renamed, returned) =
+        (old.replace("pay ", "send ").replace("pay\n", "send\n"), "; return b user=bob to=a");
+    let later = format!("{CFO} -> b\nuser b who=bob -> pay\n{JOB} -> e\nend e");
+    for (then, new, refusal) in [
+        ("", &renamed, Some("send the mapping pay=send")),
+        (returned, &renamed, Some("send the mapping pay=send")),
+        ("", &later, Some("would pay again")),
+        ("", &old.replace(JOB, CASHIER), Some("may pay the same again; let this request end")),
+        ("", &format!("{CFO} -> b\n{BOB}"), None),
+        (returned, &later, None),
+    ] {
+        let mut family = approved(&old, IDLE);
+        family.caller(&format!("complete-job pay{then}"));
+        match (family.members[0].migrate(model(new)), refusal) {
+            (Err(found), Some(wanted)) => says(&found.to_string(), wanted),
+            (found, wanted) => assert!(found.is_ok() && wanted.is_none(), "{new}"),
+        }
+    }
 }

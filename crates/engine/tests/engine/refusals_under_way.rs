@@ -72,7 +72,7 @@ fn an_approver_of_another_branch_does_not_answer_it() {
     );
     let mut family = refused(&process, &called, at);
     family.caller("wait 3600000; complete a user=ann");
-    says(&family.state(), "its refusal was cut off");
+    says(&family.state(), "its objection was cut off");
 }
 
 #[test]

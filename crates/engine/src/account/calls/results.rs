@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Mapping};
+use bpmn::{Element, ElementIndex, ElementKind, Mapping};
 
 use super::{handed, is_named_from, newest_called};
 use crate::account::{Point, called, has_effect, pays, still_to_come};
@@ -84,13 +84,25 @@ pub(crate) fn records_work(model: &Model, name: &str) -> bool {
 
 /// True if an element pays, or something in the process that it calls.
 pub(crate) fn leads_to_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    let has_payment = |it: &Model| it.definition().elements.iter().any(pays);
-    let source = ctx.element(element);
-    source.extras().pays.unwrap_or_else(|| {
-        matches!(source.kind, ElementKind::CallActivity(_))
-            && called_at(ctx, ctx.model, element)
-                .is_some_and(|it| is_any_from(ctx, &it, &has_payment))
-    })
+    is_payment_in(ctx, ctx.model, element)
+}
+
+/// The same in any version.
+pub(crate) fn is_payment_in(ctx: &Ctx<'_>, model: &Model, element: ElementIndex) -> bool {
+    let own = model.definition().element(element).extras().pays;
+    own.unwrap_or_else(|| has_below(ctx, model, element, pays))
+}
+
+/// True if the process that an element calls has such an element, or one that this calls.
+pub(crate) fn has_below(
+    ctx: &Ctx<'_>,
+    model: &Model,
+    call: ElementIndex,
+    is_such: fn(&Element) -> bool,
+) -> bool {
+    let has_one = |it: &Model| it.definition().elements.iter().any(is_such);
+    matches!(model.definition().element(call).kind, ElementKind::CallActivity(_))
+        && called_at(ctx, model, call).is_some_and(|it| is_any_from(ctx, &it, &has_one))
 }
 
 /// True if a task of this process guards something, or one of a process that it calls or is called by.

@@ -131,7 +131,7 @@ pub(super) fn is_handed_back(ctx: &Ctx<'_>, call: &Visit) -> bool {
 }
 
 /// None for a copy if nobody has decided in the called instance, and it has not set the variable.
-fn word_of_call(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
+pub(in crate::account) fn word_of_call(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
     let handing = hands_back(ctx, visit)?;
     let (said, mut all) = called::inside(ctx, *visit.called.last()?, |there| {
         let said = there.state().decision_of(Instance::ROOT_BRANCH).map(str::to_owned);

@@ -1,26 +1,30 @@
-//! Lines may lead a refusal to further people, or back to its node. If an event or a terminate end cuts that way off,
-//! nobody has answered the refusal.
+//! Lines may lead a refusal, or a word such as `escalate`, to further people, or back to its node. If an event or a
+//! terminate end cuts that way off, nobody has answered it.
 
-use bpmn::{ElementIndex, ElementKind, Throw};
+use bpmn::{ElementIndex, ElementKind};
 
-use super::{Interrupted, WHOLE, has_approved, is_event, is_overruled, means_approval, throws_of};
-use crate::account::{Entry, Point, called, choices, refusals, waivers, way};
+use super::{Interrupted, WHOLE, has_approved, is_event};
+use crate::account::combined::call_words;
+use crate::account::weight::{self, Weight};
+use crate::account::{Point, called, choices, refusals, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
-use crate::event::DebtKind;
 use crate::instance::Visit;
 use crate::people;
 
 /// The refusals in an interrupted flow that were on their way to somebody, without whom they lead to no approval.
 pub(super) fn of(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> Vec<Spot> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
-    if !state.account().may_have_refusal() {
+    if !state.account().may_have_refusal()
+        && !ctx.model.has_calls()
+        && choices::all(ctx).all(|it| !state.has_had_objection(it))
+    {
         return Vec::new();
     }
     let (inside, ahead) = (super::visits_in(ctx, it.region, it.at), super::ahead(ctx, it));
     let is_cut_off = |spot: &Spot| {
         let is_inside = inside.iter().any(|it| std::ptr::eq(*it, spot.visit(state)));
-        let lines = is_inside.then(|| refusals::lines_that_read(ctx, *spot)).flatten();
+        let lines = is_inside.then(|| lines_of(ctx, *spot)).flatten();
         let Some(lines) = lines.map(|it| it.visit(state)) else { return false };
         let flows = lines.decision.iter().flat_map(|it| &it.flows);
         let from = flows.map(|it| Point::In(definition.flow(*it).target));
@@ -42,6 +46,36 @@ pub(super) fn of(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> Vec<Spot> {
             && !inside.iter().any(has_answered)
     };
     way::current(definition, state, None).into_iter().filter(is_cut_off).collect()
+}
+
+/// The visit whose lines have read the refusal of a visit, or a word such as `escalate` that has led to other people
+/// than an approval would, or back.
+fn lines_of(ctx: &Ctx<'_>, spot: Spot) -> Option<Spot> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let Some(word) = other_word(ctx, visit) else {
+        return refusals::lines_that_read(ctx, spot);
+    };
+    let (node, definition) = (visit.element, ctx.model.definition());
+    let people = weight::asks_instead(ctx, node, &word);
+    let has_turned = |it: &Spot| {
+        let mut flows = it.visit(state).decision.iter().flat_map(|it| &it.flows);
+        let leads_to = |flow, to| way::leads_to(definition, &[flow], to);
+        flows.any(|flow| people.iter().chain([&node]).any(|to| leads_to(*flow, *to)))
+    };
+    let later = way::current(definition, state, None).into_iter();
+    let later = later.filter(|it| {
+        it.visit(state).gave >= visit.gave && !state.is_of_another_run(it.branch, spot.branch)
+    });
+    later.filter(has_turned).min_by_key(|it| it.visit(state).gave)
+}
+
+fn other_word(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
+    let (word, weigh) = match &visit.done {
+        Some(done) => (done.decision.clone()?, weight::of as fn(&Ctx<'_>, _, &str) -> _),
+        None => (call_words::word_of_call(ctx, visit)?, weight::of_call as _),
+    };
+    let asks = matches!(weigh(ctx, visit.element, &word), Weight::Asks | Weight::GoesBack);
+    (asks && !crate::is_refusal(&word)).then_some(word)
 }
 
 /// True if a node has such a refusal, or an instance of its call that was broken off.
@@ -77,33 +111,9 @@ fn goes_on(ctx: &Ctx<'_>, at: ElementIndex) -> bool {
         && !way::fails(ctx.model.definition(), at)
 }
 
-/// Their debts, if a terminate end is about to approve the request. A caller judges the end of a call.
-pub(in crate::account) fn before_end(
-    ctx: &Ctx<'_>,
-    end: ElementIndex,
-    outcome: &str,
-) -> Vec<Entry> {
-    let state = ctx.state();
-    if state.parent().is_some() || !throws_of(ctx.element(end)).contains(&Throw::Terminate) {
-        return Vec::new();
-    }
-    let debts = of(ctx, &WHOLE).into_iter().map(|spot| {
-        let reason = told(ctx, spot.visit(state).element);
-        let entry = Entry::new(DebtKind::Refusal, state, spot, spot.visit(state).gave);
-        Entry { reason: Some(reason), ..entry }
-    });
-    let counts = |it: &Entry| {
-        ctx.model.is_main(it.element)
-            && means_approval(ctx, it.element, outcome)
-            && !is_overruled(ctx, &WHOLE, it.element)
-            && !waivers::covers(ctx, it.kind, it.id)
-    };
-    debts.filter(counts).collect()
-}
-
 pub(super) fn told(ctx: &Ctx<'_>, node: ElementIndex) -> String {
     let id = &ctx.element(node).id;
     format!(
-        "{id} lacks the approval, because its refusal was cut off before anybody had answered it"
+        "{id} lacks the approval, because its objection was cut off before anybody had answered it"
     )
 }

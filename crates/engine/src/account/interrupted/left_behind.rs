@@ -13,6 +13,7 @@ use super::{
     approves, event_behind, has_approved, interrupted, may_pay, means_approval, stands_for,
     throws_of,
 };
+use crate::account::way::outwards;
 use crate::account::words::is_yes;
 use crate::account::{Point, called, calls, choices, derived, rests, way};
 use crate::back::Spot;
@@ -291,19 +292,6 @@ fn comes_again(state: &Instance, spot: Spot) -> bool {
         let later = &state.branch(at.branch).path[at.index + 1..];
         later.iter().any(|it| it.element == at.visit(state).element)
     })
-}
-
-/// A visit and those around it.
-fn outwards(state: &Instance, spot: Spot) -> impl Iterator<Item = Spot> {
-    std::iter::successors(Some(spot), |it| visit_around(state, *it))
-}
-
-/// The visit that has opened the region of another.
-fn visit_around(state: &Instance, spot: Spot) -> Option<Spot> {
-    let region = state.branch(spot.branch).region;
-    let branch = state.region(region).parent?;
-    let index = state.branch(branch).path.iter().rposition(|it| it.region == Some(region))?;
-    Some(Spot { branch, index })
 }
 
 /// Where the tokens of the last visit of a branch were. Those that have made a visit inside it don't count.

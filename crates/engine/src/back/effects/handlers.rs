@@ -6,6 +6,7 @@ use super::{family, is_writable};
 use crate::back::Held;
 use crate::ctx::Ctx;
 use crate::element::compensation::{has_own_handler, still_to_undo};
+use crate::event::DebtKind;
 use crate::instance::{Doer, EffectRecord, EffectState, Instance, VisitId};
 use crate::model::Model;
 
@@ -23,12 +24,15 @@ pub(super) fn undone_with(model: &Model, state: &Instance, visit: VisitId) -> Op
     around.chain([visit]).find(can_be_undone)
 }
 
-/// True if a handler has undone the work of a visit or of a sub-process around it, and has finished.
+/// True if a handler has undone the work of a visit or of a sub-process around it, and has finished without a skip.
 pub(crate) fn is_undone(ctx: &Ctx<'_>, visit: VisitId) -> bool {
     let effects = ctx.state().effects();
     let around = effects.get(visit).into_iter().flat_map(|it| it.within.iter().copied());
     around.chain([visit]).any(|visit| {
-        effects.get(visit).is_some_and(|it| it.state == EffectState::Undone)
+        let is_skipped = |at| ctx.state().account().waived_at(DebtKind::Payment, at).is_some();
+        effects
+            .get(visit)
+            .is_some_and(|it| it.state == EffectState::Undone && !is_skipped(it.read_at))
             && effects.undoing().values().all(|it| it.of != visit)
     })
 }

@@ -14,6 +14,7 @@ use crate::key::Key;
 
 const UNDONE: &str = "EFFECT_UNDONE";
 const STAYS: &str = "EFFECT_STAYS";
+const PAYS_NO_MORE: &str = "if the flow comes to a payment again, it stops for an administrator";
 const MISSING: &str = "EFFECT_MISSING";
 
 /// Most keys that one warning lists.
@@ -95,6 +96,9 @@ pub(super) fn tell(ctx: &mut Ctx<'_>, mut all: Vec<(VisitId, Told)>) {
             Told::Stays(why) if why == Why::Outdated || ctx.state().outcome().is_some() => {
                 format!("{what} stays: {}", why.text())
             }
+            Told::Stays(why) if ctx.element(visit.0).extras().pays == Some(true) => {
+                format!("{what} stays: {}; {PAYS_NO_MORE}", why.text())
+            }
             Told::Stays(why) => format!(
                 "{what} stays: {}; it is done again if the flow comes to {node} again",
                 why.text()
@@ -129,8 +133,7 @@ pub(super) fn tell_of_people(ctx: &mut Ctx<'_>, before: &Instance) {
     let dropped = Vec::from_iter(paid.filter(|it| is_dropped || !stands(it)));
     for visit in dropped {
         let node = ctx.element(visit.element).id.clone();
-        let again =
-            if is_dropped { "" } else { "; it is asked for again if the flow comes there again" };
+        let again = if is_dropped { String::new() } else { format!("; {PAYS_NO_MORE}") };
         let message =
             format!("the payment at {node} stays: no compensation handler undoes it{again}");
         add(ctx, Warning { code: STAYS.to_owned(), message, node: Some(node) });

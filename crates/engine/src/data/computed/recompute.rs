@@ -78,7 +78,12 @@ pub(crate) fn makes(element: &Element) -> impl Iterator<Item = &str> {
         _ => None,
     };
     let mapped = extras.outputs.iter().filter_map(|it| it.target.first().map(String::as_str));
-    let all = result_of(element).into_iter().chain(collected).chain(mapped);
+    let outputs = match &element.kind {
+        ElementKind::BusinessRuleTask(rule) => rule.outputs.as_slice(),
+        _ => &[],
+    };
+    let own = result_of(element).into_iter().chain(outputs.iter().map(String::as_str));
+    let all = own.chain(collected).chain(mapped);
     all.filter(|_| computes(element))
 }
 

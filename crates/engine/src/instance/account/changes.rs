@@ -62,6 +62,13 @@ impl Instance {
         self.account.changes.get(&self.changed_at(name)).is_some_and(|it| it.is_by_person())
     }
 
+    /// A table is about to set its outputs. It may not set them again, so what they were before is kept from now on.
+    pub(in crate::instance) fn enter_table(&mut self) {
+        if self.account.rested_at == 0 {
+            self.account.rested_at = self.revision;
+        }
+    }
+
     /// Enters the present values of variables that are about to change.
     pub(in crate::instance) fn enter_change(
         &mut self,

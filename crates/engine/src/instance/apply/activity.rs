@@ -149,7 +149,7 @@ impl Instance {
             ActivityEvent::LoopCompleted(completed) => self.close(completed.activity),
             ActivityEvent::RunAdded(added) => self.add_run(added),
             // Only recorded for the trace.
-            ActivityEvent::DecisionEvaluated(_) => {}
+            ActivityEvent::DecisionEvaluated(_) => self.enter_table(),
             ActivityEvent::Cancelled(cancelled) => self.close(cancelled.activity),
         }
     }

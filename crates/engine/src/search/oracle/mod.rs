@@ -408,7 +408,7 @@ impl Memory {
                     named.filter(|step| step.ids.iter().any(|id| u64::from(id.0) == debt.id));
                 named.for_each(|step| step.history.waive(splits, &now));
             }
-            DebtKind::Branch => {}
+            DebtKind::Branch | DebtKind::Payment => {}
             DebtKind::Refusal
             | DebtKind::Word
             | DebtKind::Value
