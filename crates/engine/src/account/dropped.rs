@@ -227,6 +227,7 @@ fn outlasts_move(ctx: &Ctx<'_>, vote: &Transition) -> bool {
     matches!(how, Some(UndoneBy::Back(kind)) if kind.is_of_administrator())
         && refuses(vote)
         && guards(ctx, vote.element)
+        && !ctx.state().account().is_passed_over_since(vote.element, vote.revision)
 }
 
 /// True for a refusal that was the last word of its node. It is not if the node, or somebody before it, has decided

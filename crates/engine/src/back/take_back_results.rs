@@ -231,17 +231,21 @@ fn given_back(ctx: &Ctx<'_>, values: Earlier) -> GivenBack {
     given_back_with(ctx, values, |_, _| false)
 }
 
-/// Of the guarded variables, only those go back that `must`.
+/// Of the guarded variables, and the sources of guarded fields, only those go back that `must`.
 fn given_back_with(
     ctx: &Ctx<'_>,
     values: Earlier,
     must: impl Fn(&str, Option<&Value>) -> bool,
 ) -> GivenBack {
+    let calculated = ctx.model.definition().form.iter().filter(|it| it.calculate.is_some());
+    let guarded = calculated.map(|it| it.name.clone()).filter(|it| choices::is_guarded(ctx, it));
+    let sources = ctx.model.entered_behind(&guarded.collect());
+    let stays = |name: &str| choices::is_guarded(ctx, name) || sources.iter().any(|it| it == name);
     let mut held: BTreeMap<Holder, BTreeMap<_, _>> = BTreeMap::new();
     for ((holder, name), before) in values {
         if matches!(holder, Holder::Region(_))
             && !before.as_ref().is_some_and(is_digest)
-            && (must(&name, before.as_ref()) || !choices::is_guarded(ctx, &name))
+            && (must(&name, before.as_ref()) || !stays(&name))
         {
             held.entry(holder).or_default().insert(name, before);
         }

@@ -2,7 +2,7 @@
 
 use engine::IncidentCode;
 
-use crate::derived_values::IDLE;
+use crate::derived_values::{IDLE, mapping};
 use crate::guarded_results::{CFO, SUM, script, value};
 use crate::one_account::Family;
 use crate::owed_people::says;
@@ -327,4 +327,19 @@ fn a_caller_pays_no_other_value_than_the_called_form_has_calculated_for_its_guar
             if is_paid { "pay" } else { "total was approved with another value" },
         );
     }
+}
+
+#[test]
+fn a_source_that_a_mapping_has_written_stays_when_its_result_sends_the_flow_back() {
+    let process = format!(
+        "{}\nstart s -> a\nuser a who=ann +guarded=total -> x\nxor x -> g [= total > 1000], b default\n{CFO} -> b
+        <userTask id=\"b\">{}</userTask>\nflow b -> pay\njob pay pays=true -> e\nend e",
+        form(""),
+        mapping("output", "entered", "amount")
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete a user=ann; complete b user=bob $entered=9000; complete a user=ann");
+    assert_eq!(family.state(), "g");
+    family.caller("complete g user=cfo; complete b user=bob $entered=9000");
+    assert_eq!(family.state(), "pay");
 }

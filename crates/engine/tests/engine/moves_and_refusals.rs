@@ -34,3 +34,32 @@ fn a_reopening_names_the_added_approver_whose_reject_it_drops() {
         assert_eq!(printed.contains("waived: cy was added at c"), is_named, "{printed}");
     }
 }
+
+#[test]
+fn a_reopening_that_waives_a_refusal_is_not_stopped_for_it() {
+    let fork =
+        "and p -> c, b\nuser c who=cfo +guarded=amount -> j\nuser b who=bob -> j\nand j -> pay";
+    let sub = "sub p -> pay {\nstart ps -> c\nuser c who=cfo +guarded=amount -> b\nuser b who=bob -> pe\nend pe\n}";
+    for inside in [fork, sub] {
+        let mut family = Family::start(&format!("start s -> p\n{inside}\n{PAY}"), IDLE);
+        let printed =
+            family.caller(&format!("complete c user=cfo decision=reject; reopen b {ADMIN}"));
+        says(&printed, "after its refusal, nobody will be asked at c");
+        family.caller("complete b user=bob");
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+#[test]
+fn a_terminate_end_does_not_wait_for_a_guard_that_a_move_has_waived() {
+    let process =
+        "start s -> f\nand f -> c, b\nuser c who=cfo +guarded=amount -> e\nuser b who=bob -> t
+        end t terminate outcome=approved\nend e outcome=paid";
+    for moves in ["reroute to=b ADMIN", "terminate ADMIN; reopen b ADMIN"] {
+        let mut family = Family::start(process, IDLE);
+        family.caller("complete c user=cfo; set $amount=900");
+        says(&family.caller(&moves.replace("ADMIN", ADMIN)), "nobody will be asked at c");
+        family.caller("complete b user=bob");
+        assert_eq!(family.state(), "completed approved");
+    }
+}

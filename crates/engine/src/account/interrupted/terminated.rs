@@ -27,6 +27,7 @@ pub(in crate::account) fn owed(ctx: &Ctx<'_>, end: ElementIndex, outcome: &str) 
     found.retain(|it| {
         ctx.model.is_main(it.element)
             && means_approval(ctx, it.element, outcome)
+            && !state.account().is_passed_over_since(it.element, it.id)
             && !waivers::covers(ctx, it.kind, it.id)
     });
     found
