@@ -3957,7 +3957,7 @@ class Operations(Caller):
         one.
         :param since: Only what began at this time or later.
         :param skip: Leaves the failed work out, instead of trying it again. For NOT_EARNED, it waives what is owed
-        instead of asking for it again.
+        instead of asking for it again, and the stopped work goes out, even a second payment.
         :param state: Only in this state. Instances: running, suspended, incident, finished, or the class of an
         outcome. Tasks: assigned, unassigned. Jobs: offered, unserved, leased, paused, failed, suspended, internal.
         Dispatches: any of their states.
@@ -8183,7 +8183,7 @@ class AsyncOperations(AsyncCaller):
         one.
         :param since: Only what began at this time or later.
         :param skip: Leaves the failed work out, instead of trying it again. For NOT_EARNED, it waives what is owed
-        instead of asking for it again.
+        instead of asking for it again, and the stopped work goes out, even a second payment.
         :param state: Only in this state. Instances: running, suspended, incident, finished, or the class of an
         outcome. Tasks: assigned, unassigned. Jobs: offered, unserved, leased, paused, failed, suspended, internal.
         Dispatches: any of their states.

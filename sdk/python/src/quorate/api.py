@@ -633,8 +633,8 @@ class Debt:
     """Something that an instance lacks before it may end as approved."""
 
     kind: str
-    """`refusal` that stands, `word` that is no approval, `value` that has changed, or a `branch`, `decision`,
-    `step`, `signature` or `check` that is missing.
+    """`refusal` that stands, `word` that is no approval, `value` that has changed, earlier `payment` that nothing
+    has undone, or a `branch`, `decision`, `step`, `signature` or `check` that is missing.
     """
     names: list[str] = field(default_factory=list)
     """The variables that have changed, without those that are hidden from the caller; or the word."""

@@ -555,8 +555,8 @@ export interface CurrentNode {
 /** Something that an instance lacks before it may end as approved. */
 export interface Debt {
   /**
-   * `refusal` that stands, `word` that is no approval, `value` that has changed, or a `branch`, `decision`,
-   * `step`, `signature` or `check` that is missing.
+   * `refusal` that stands, `word` that is no approval, `value` that has changed, earlier `payment` that nothing
+   * has undone, or a `branch`, `decision`, `step`, `signature` or `check` that is missing.
    */
   kind: string;
   /** The variables that have changed, without those that are hidden from the caller; or the word. */
@@ -6501,7 +6501,7 @@ export interface MendIncidentsRequest {
   since?: Date | string | null;
   /**
    * Leaves the failed work out, instead of trying it again. For NOT_EARNED, it waives what is owed instead of
-   * asking for it again.
+   * asking for it again, and the stopped work goes out, even a second payment.
    */
   skip?: boolean;
   /**

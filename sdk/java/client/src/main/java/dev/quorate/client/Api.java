@@ -871,8 +871,9 @@ public final class Api {
      * Something that an instance lacks before it may end as approved.
      *
      * @param kind <code>refusal</code> that stands, <code>word</code> that is no approval,
-     *     <code>value</code> that has changed, or a <code>branch</code>, <code>decision</code>,
-     *     <code>step</code>, <code>signature</code> or <code>check</code> that is missing.
+     *     <code>value</code> that has changed, earlier <code>payment</code> that nothing has undone, or a
+     *     <code>branch</code>, <code>decision</code>, <code>step</code>, <code>signature</code> or
+     *     <code>check</code> that is missing.
      * @param names The variables that have changed, without those that are hidden from the caller; or the
      *     word.
      * @param needsMove True if resolving <code>NOT_EARNED</code> asks nobody for it. Move the instance,

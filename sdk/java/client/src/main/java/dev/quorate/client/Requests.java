@@ -6674,7 +6674,7 @@ public final class Requests {
 
         /**
          * Leaves the failed work out, instead of trying it again. For NOT_EARNED, it waives what is owed
-         * instead of asking for it again.
+         * instead of asking for it again, and the stopped work goes out, even a second payment.
          */
         public MendIncidents skip(boolean value) {
             return set(Place.BODY, "skip", value);
