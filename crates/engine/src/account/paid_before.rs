@@ -7,6 +7,7 @@ use bpmn::{ElementIndex, ElementKind, Trigger};
 
 use super::recount::Retry;
 use super::{Entry, Point, called, calls, can_reach, choices, pays, rests, waivers};
+use crate::approval::valid_decisions;
 use crate::back::{Held, Spot, effects};
 use crate::ctx::Ctx;
 use crate::event::{DebtKind, Fate, Waived};
@@ -137,7 +138,10 @@ fn dropped(ctx: &Ctx<'_>) -> Vec<String> {
         !held.counts(state, **visit) && children(it).iter().all(|it| !standing.contains(it))
     });
     let jobs = records.flat_map(|(visit, it)| made(ctx, *visit, it));
-    let cashiers = of_people(ctx).filter(|it| it.undone.is_some()).map(|it| id(ctx, it));
+    // A decision is marked as undone only at the end of the step.
+    let holds = valid_decisions::held(ctx.model, state);
+    let cashiers =
+        of_people(ctx).filter(|it| !holds.contains_key(&it.revision)).map(|it| id(ctx, it));
     jobs.chain(cashiers).chain(forgotten(ctx)).collect()
 }
 
@@ -261,7 +265,7 @@ fn made(ctx: &Ctx<'_>, visit: VisitId, record: &EffectRecord) -> Vec<String> {
 }
 
 /// The decisions by which people have paid, unless a handler undoes that. Whom they have added only approves.
-fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transition> {
+pub(crate) fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transition> {
     let state = ctx.state();
     state.decisions().iter().filter(move |vote| {
         pays(ctx.element(vote.element))

@@ -1,5 +1,6 @@
 //! Only an administrator ends a debt without a decision. The plan and the trace name each one.
 
+mod added;
 mod values;
 mod steps;
 
@@ -14,10 +15,9 @@ pub(crate) use self::values::{
 };
 use super::way::is_decision;
 use super::{
-    Entry, Point, called, calls, can_approve, can_reach, choices, paid_before, refusals, rests,
-    still_to_come, tokens, way,
+    Entry, Point, called, calls, can_approve, choices, paid_before, refusals, rests, still_to_come,
+    tokens, way,
 };
-use crate::approval::lost_refusals::refuses;
 use crate::command::InstanceAction;
 use crate::ctx::Ctx;
 use crate::element::compensation::is_handler;
@@ -26,7 +26,7 @@ use crate::event::{
     WentBack,
 };
 use crate::flow::region;
-use crate::instance::{ActivityState, Call, Instance, Measure, Place, Visit};
+use crate::instance::{ActivityState, Call, Instance, Place, Visit};
 use crate::key::LocalId;
 use crate::{back, is_refusal};
 
@@ -97,7 +97,8 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     debts.extend(read.iter().map(|it| named(ctx, it)));
     tasks_passed_over(ctx, before, &ahead, &mut debts);
     steps_passed_over(ctx, &ahead, &mut debts);
-    added_before_new_round(ctx, before, &went);
+    added::approvers(ctx, before, &went);
+    added::runs(ctx, before, &went, &ahead.after);
     values_of_callers(ctx, before, went.to, &mut debts);
     for_new_values(ctx, before, &after, &mut debts);
     // Below its level, a move waives every refusal, as it did in release 0.1.0.
@@ -334,39 +335,6 @@ fn steps_passed_over(ctx: &mut Ctx<'_>, ahead: &Ahead, debts: &mut Vec<Waived>) 
             ctx.warn(WAIVED, Some(step.element), message);
             debts.push(Waived { kind: DebtKind::Step, element: step.element, id: id.0.into() });
         }
-    }
-}
-
-/// Names the added approvers who have not approved, if the move begins a new round before their task.
-fn added_before_new_round(ctx: &mut Ctx<'_>, before: &Instance, went: &WentBack) {
-    let (state, definition) = (ctx.state(), ctx.model.definition());
-    let closed =
-        before.activities().having(Measure::Tasks).filter(|it| state.task(*it.0).is_none());
-    let items = closed.flat_map(|it| before.task(*it.0)).flat_map(|it| it.items.keys());
-    let open = items.filter_map(|it| before.added_approver(*it));
-    let mut owed = BTreeSet::from_iter(
-        open.filter(|it| it.1.approved_at.is_none()).map(|it| (it.0.1, it.1.person)),
-    );
-    let visits = before.visits_that_stand().into_iter().map(|it| it.1);
-    let undone = visits.filter(|it| {
-        went.path.iter().any(|own| (own.element, own.visit) == (it.element, it.number))
-    });
-    let rejects = undone.flat_map(|it| &it.decided).filter(|it| {
-        refuses(it) && before.ever_added_at(it.element).any(|added| added.person == it.operator)
-    });
-    owed.extend(rejects.map(|it| (it.element, it.operator.clone())));
-    owed.retain(|(node, _)| {
-        let comes_before = |at: Point| {
-            is_decision(ctx.element(at.element()))
-                && still_to_come(definition, &[at]).contains(node)
-        };
-        can_reach(definition, [Point::In(went.to)], Some(*node)).into_iter().any(comes_before)
-    });
-    for (node, person) in owed {
-        let id = &ctx.element(node).id;
-        let message =
-            format!("this is waived: {person} was added at {id}, and is not asked in a new round");
-        ctx.warn(WAIVED, Some(node), message);
     }
 }
 

@@ -244,7 +244,7 @@ pub(crate) fn reach_until(
 }
 
 /// True unless every way from here comes to `wall`, or to an end that is a refusal. A cycle without
-/// any end is no way to a refusal.
+/// any end is no way to either. A payment behind the wall needs it as an end does, even if a line then leads back to it.
 pub(crate) fn can_approve(
     definition: &Definition,
     from: Point,
@@ -255,8 +255,20 @@ pub(crate) fn can_approve(
         Some(it) == wall.map(Point::In) || (refuses(it) && it == Point::Out(it.element()))
     });
     let approves = |it: &Point| matches!(it, Point::Out(_)) && it.next(definition).is_empty();
+    let pays_behind = |wall| {
+        ahead.iter().any(|it| {
+            matches!(*it, Point::In(at) if pays(definition.element(at)))
+                && straight_on(definition, Point::Out(wall)).contains(it)
+                && can_approve(definition, *it, None)
+        })
+    };
+    let meets_wall = || {
+        let mut places = ahead.iter().flat_map(|it| it.next(definition)).chain([from]);
+        wall.is_some_and(|wall| places.any(|it| it == Point::In(wall)))
+    };
     ahead.iter().any(approves)
-        || (wall.is_none() && !refuses(from) && !ahead.iter().copied().any(refuses))
+        || wall.is_some_and(pays_behind)
+        || (!refuses(from) && !ahead.iter().copied().any(refuses) && !meets_wall())
 }
 
 /// The elements behind these flows, if every way there comes to an end that is a refusal or an error, or to a

@@ -168,8 +168,9 @@ fn has_begun(ctx: &Ctx<'_>, spot: Spot) -> bool {
     let waits =
         branch.at == Place::Moving || matches!(branch.at, Place::Activity(id) if is_stopped(id));
     let is_last = spot.index + 1 == branch.path.len();
-    let is_to_come = waits && is_last && spot.visit(state).called.is_empty();
-    !is_to_come && !was_declined(ctx, spot) && !is_unpaid(ctx, spot.visit(state))
+    let visit = spot.visit(state);
+    let is_to_come = waits && is_last && visit.called.is_empty() && visit.done.is_none();
+    !is_to_come && !was_declined(ctx, spot) && !is_unpaid(ctx, visit)
 }
 
 /// True if work that has gone out may be done again because of a change. A new submit of the initiator walks
@@ -351,9 +352,21 @@ fn outdated(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
         let is_open = entry.spot.index + 1 == own.path.len() && !matches!(own.at, Place::Merged(_));
         (is_open
             || behind.is_empty()
+            || came_with_payment(ctx, &entry)
             || behind.iter().any(|(branch, at)| needs(ctx, *branch, *at, entry.element)))
         .then_some((entry, to))
     })
+}
+
+/// True if whoever has paid in this step has changed the value. That needs the node, wherever the flow leads next.
+fn came_with_payment(ctx: &Ctx<'_>, entry: &Entry) -> bool {
+    let state = ctx.state();
+    let began = state.revision() - ctx.events().len() as u64;
+    let is_payment = |vote: u64| {
+        let mut all = account::paid_before::of_people(ctx);
+        vote > began && all.any(|it| it.revision == vote && it.element != entry.element)
+    };
+    entry.names.iter().filter_map(|it| state.writer_of(it)).any(|it| is_payment(it.vote))
 }
 
 /// True for a task in a fork that is over, if a later round of that fork has opened it again.

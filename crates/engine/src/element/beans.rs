@@ -180,9 +180,10 @@ fn keep(ctx: &mut Ctx<'_>, branch: LocalId, answers: Variables) {
     }
 }
 
-/// Shows the worker the numbers of the runs. Runs that only wait for such an answer count as completed.
+/// Shows the worker the numbers and results of the runs. Runs that only wait for such an answer count as completed.
 fn tell_counters(ctx: &mut Ctx<'_>, run: LocalId) {
-    if let Some(variables) = counters(ctx, run) {
+    if let Some(mut variables) = counters(ctx, run) {
+        variables.extend(repetition::output::so_far(ctx, run));
         ctx.emit(LocalsSet { branch: run, variables });
     }
 }

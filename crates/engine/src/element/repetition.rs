@@ -6,10 +6,8 @@
 //! so that a long loop never holds up its partition.
 
 mod reopen;
-mod output;
+pub(super) mod output;
 mod counters;
-
-use std::sync::Arc;
 
 use bpmn::{ElementIndex, Expression, MultiInstance, Repeat};
 use expr::Value;
@@ -316,8 +314,12 @@ pub(super) fn verdict(
             };
             let mut is_over = state.plan.total.is_some_and(|total| done >= total);
             if let Some(condition) = &rules.completion {
-                let counters = counters(ctx.state(), activity, done);
-                is_over |= evaluate::condition_with(ctx, branch, condition, &counters)?
+                let mut told = counters(ctx.state(), activity, done);
+                let names = ctx.model.program(condition).names();
+                if names.iter().any(|it| Some(&**it) == rules.output_collection.as_deref()) {
+                    told.extend(output::so_far(ctx, branch));
+                }
+                is_over |= evaluate::condition_with(ctx, branch, condition, &told)?
                     && !waits_for_added(ctx, branch);
             }
             if is_over {
@@ -377,15 +379,7 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, activity: LocalId) {
     {
         let made = region.map_or(0, |region| ctx.state().region(region).branches.len());
         let made = u32::try_from(made).expect("runs are counted in 32 bits");
-        ctx.set_variables(branch, &collected(name, made, &outputs));
+        ctx.set_variables(branch, &output::collected(name, made, &outputs));
     }
     ctx.push(Move::Route { branch, element });
-}
-
-/// The results in the order of the runs. Null for a cancelled run.
-fn collected(name: &str, made: u32, outputs: &SharedMap<u32, Value>) -> Variables {
-    let items: Vec<Value> =
-        (0..made).map(|index| outputs.get(&index).cloned().unwrap_or(Value::Null)).collect();
-    let name: Arc<str> = name.into();
-    Variables::from([(name, Value::List(items.into()))])
 }

@@ -107,3 +107,44 @@ fn an_added_approver_follows_the_item_and_not_its_place() {
         assert_eq!(with_cy.join(" "), wanted, "{items}");
     }
 }
+
+#[test]
+fn a_move_names_the_added_run_that_it_drops() {
+    let refused = "; complete a user=lea decision=reject; complete a user=fay; complete a user=ian";
+    for (acts, moved, again) in [
+        ("", "reroute to=m", "complete m user=mia; "),
+        ("", "reroute to=a", ""),
+        (refused, "reopen m", "complete m user=mia; "),
+        (refused, "reopen a", ""),
+    ] {
+        let mut family = started("users", r#"["ian","fay"]"#);
+        play(&mut family, &format!("add-run #5 item=\"lea\" user=ian{acts}"));
+        let printed = family.caller(&format!("{moved} user=root groups=admin reason=r"));
+        let is_named = printed.contains("waived: the run that ian added at a");
+        assert_eq!(is_named, !again.is_empty(), "{moved}: {printed}");
+        play(&mut family, &format!("{again}complete a user=ian; complete a user=fay"));
+        assert_eq!(family.state(), if is_named { "pay" } else { "a" }, "{moved}");
+    }
+}
+
+#[test]
+fn a_completion_condition_reads_the_results_of_its_own_pass() {
+    let process = "start s -> a
+        <userTask id=\"a\"><extensionElements><quorate:verdict variable=\"approved\"/><quorate:approval guarded=\"amount\">\
+        <quorate:participant users=\"= it\"/></quorate:approval></extensionElements>\
+        <multiInstanceLoopCharacteristics quorate:collection=\"= people\" quorate:elementVariable=\"it\" \
+        quorate:outputCollection=\"votes\" quorate:outputElement=\"= approved\">\
+        <completionCondition>= count(votes[item = true]) &gt;= 2</completionCondition></multiInstanceLoopCharacteristics></userTask>
+        flow a -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::of(process, IDLE);
+    family.caller(r#"start by=ines $amount=100 $people=["ian","fay","lea"] $votes=[true,true]"#);
+    for (act, wanted) in [
+        ("complete a user=ian", "a"),
+        ("complete a user=lea", "b"),
+        ("complete b user=bob $amount=900; complete a user=fay", "a"),
+        ("complete a user=ian", "b"),
+    ] {
+        play(&mut family, act);
+        assert_eq!(family.state(), wanted, "{act}");
+    }
+}
