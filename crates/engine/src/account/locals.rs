@@ -12,6 +12,7 @@ use super::{
 };
 use crate::approval::verdict;
 use crate::back::{Spot, rules_of};
+use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{DebtKind, Event, VariableEvent};
 use crate::instance::{DECISION, Holder, Instance, Visit};
@@ -259,43 +260,76 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
             continue;
         };
         let Some(visit) = old.path.last() else { continue };
-        let (element, source) = (visit.element, ctx.element(visit.element));
-        let is_copy = |name: &str| model::locals(source).any(|it| it == name);
-        let copies = set.variables.iter().filter(|(name, new)| {
-            is_copy(name) && old.locals.get(*name).is_some_and(|it| it != *new)
-        });
-        let is_task = matches!(source.kind, ElementKind::UserTask(_));
-        let goes_out = if is_task { way::pays(source) } else { elsewhere::may_wait(ctx, element) };
-        let why = |name: &str, new: &Value| {
-            let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| it == name);
-            let values = [old.locals.get(name), Some(new)];
-            if goes_out
-                && (is_guarded_outside(ctx, branch, element, name)
-                    || rules::misses_change(ctx, (branch, element), is_source, values))
-            {
-                Some(GOES_OUT)
-            } else if is_task {
-                let stays = rests::guards(ctx, element, name) && !comes_back(ctx, element, name);
-                stays.then_some(STAYS_WITH_TASK)
-            } else if chooses_people(ctx, branch, element, (name, [&old.locals[name], new])) {
-                Some(CHOOSES)
-            } else {
-                stays_inside(ctx, branch, element, name).then_some(STAYS_INSIDE)
-            }
-        };
-        let lost = set.variables.iter();
-        let lost =
-            lost.filter(|it| is_approved_in_vain(ctx, before, (branch, element), (it.0, it.1)));
-        let lost = lost.map(|it| (it.0.to_string(), STAYS_WITH_TASK));
-        let fields: Vec<_> = copies
-            .filter_map(|it| Some((it.0.to_string(), why(it.0, it.1)?)))
-            .chain(lost)
-            .collect();
-        if !fields.is_empty() {
-            return Err(Rejection::FieldNotAllowed { node: source.id.clone(), fields });
-        }
+        let (place, sent) = ((branch, visit.element), set.variables.iter());
+        let mut fields = refused(ctx, place, &old.locals, sent.clone());
+        let lost = sent.filter(|it| is_approved_in_vain(ctx, before, place, (it.0, it.1)));
+        fields.extend(lost.map(|it| (it.0.to_string(), STAYS_WITH_TASK)));
+        refuse(ctx, visit.element, fields)?;
     }
     derived::overwritten::check_writes(ctx, before)
+}
+
+/// The same for what a listener sends before the work of an element, or an operator with an incident there. Nothing
+/// is written yet. A copy under another name may be a working value, unless it is paid or approved.
+pub(crate) fn check_before_work(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    sent: &Variables,
+) -> Result<(), Rejection> {
+    let (state, own) = (ctx.state(), ctx.state().branch(branch));
+    let has_not_begun =
+        |it: &&Visit| it.done.is_none() && it.region.is_none() && it.called.is_empty();
+    let Some(visit) = own.path.last().filter(has_not_begun) else { return Ok(()) };
+    let element = visit.element;
+    let counts = |name: &str| {
+        let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| it == name);
+        let is_used = calls::leads_to_payment(ctx, element) || is_guarded_in(ctx, element, name);
+        is_source(name) || (is_used && state.variables_seen(branch).keys().any(|it| is_source(it)))
+    };
+    let sent = sent.iter().filter(|it| own.locals.contains_key(it.0) && counts(it.0));
+    refuse(ctx, element, refused(ctx, (branch, element), &own.locals, sent))
+}
+
+/// Variables, each with the reason why it may not change.
+type Refused = Vec<(String, &'static str)>;
+
+fn refuse(ctx: &Ctx<'_>, element: ElementIndex, fields: Refused) -> Result<(), Rejection> {
+    if fields.is_empty() {
+        return Ok(());
+    }
+    Err(Rejection::FieldNotAllowed { node: ctx.element(element).id.clone(), fields })
+}
+
+fn refused<'v>(
+    ctx: &Ctx<'_>,
+    (branch, element): (LocalId, ElementIndex),
+    old: &Variables,
+    sent: impl Iterator<Item = (&'v Arc<str>, &'v Value)>,
+) -> Refused {
+    let source = ctx.element(element);
+    let is_task = matches!(source.kind, ElementKind::UserTask(_));
+    let why = |name: &str, old: &Value, new: &Value| {
+        let goes_out = if is_task { way::pays(source) } else { elsewhere::may_wait(ctx, element) };
+        let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| it == name);
+        if goes_out
+            && (is_guarded_outside(ctx, branch, element, name)
+                || rules::misses_change(ctx, (branch, element), is_source, [Some(old), Some(new)]))
+        {
+            Some(GOES_OUT)
+        } else if is_task {
+            let stays = rests::guards(ctx, element, name) && !comes_back(ctx, element, name);
+            stays.then_some(STAYS_WITH_TASK)
+        } else if chooses_people(ctx, branch, element, (name, [old, new])) {
+            Some(CHOOSES)
+        } else {
+            stays_inside(ctx, branch, element, name).then_some(STAYS_INSIDE)
+        }
+    };
+    let copies = sent.filter(|(name, _)| model::locals(source).any(|it| **it == ***name));
+    let found = copies.filter_map(|(name, new)| {
+        Some((name.to_string(), why(name, old.get(name).filter(|it| *it != new)?, new)?))
+    });
+    found.collect()
 }
 
 /// True if a person has sent a value to a task with output mappings, and the process has another. Forms send an empty

@@ -32,6 +32,7 @@ use form::ReadyForm;
 use parallel_runs::RunNames;
 use readers::Reader;
 pub(crate) use sources::Role;
+pub(crate) use table_outputs::has_unknown_outputs;
 
 /// A compiled definition whose expressions are parsed. It never changes; share it behind an `Arc`.
 #[derive(Debug)]

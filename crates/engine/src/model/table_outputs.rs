@@ -1,7 +1,9 @@
 //! Flowable's decision task sets a variable for each output of its table, and the process file names none of them. The
 //! account has to know them as results, so a step works with a model that has their names.
 
-use bpmn::{Binding, BusinessRule, DecisionMapping, Definition, ElementIndex, ElementKind, Text};
+use bpmn::{
+    Binding, BusinessRule, DecisionMapping, Definition, Element, ElementIndex, ElementKind, Text,
+};
 
 use super::Model;
 use crate::command::DefinitionRef;
@@ -12,6 +14,12 @@ pub(super) fn open_tables(definition: &Definition) -> Vec<ElementIndex> {
     let all = (0u32..).map(ElementIndex).zip(&definition.elements);
     let is_open = |kind: &ElementKind| matches!(kind, ElementKind::BusinessRuleTask(it) if it.mapping == DecisionMapping::Variables);
     all.filter(|it| is_open(&it.1.kind)).map(|it| it.0).collect()
+}
+
+/// True if an expression names the decision of such a task, or if that is no table which can be read.
+pub(crate) fn has_unknown_outputs(element: &Element) -> bool {
+    matches!(&element.kind, ElementKind::BusinessRuleTask(it)
+        if it.mapping == DecisionMapping::Variables && it.outputs.is_empty())
 }
 
 impl Model {

@@ -3,7 +3,7 @@
 use bpmn::ElementKind;
 
 use super::{check_admin, check_entered, dispatch};
-use crate::account::{last_check, refusals, waivers};
+use crate::account::{last_check, locals, refusals, waivers};
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object::Place;
@@ -23,6 +23,7 @@ pub(crate) fn resolve(
 ) -> Result<(), Rejection> {
     let incident = ctx.state().incidents().get(&id).ok_or(Rejection::IncidentNotOpen(id))?.clone();
     check_entered(ctx, Place::Seen(incident.branch), variables)?;
+    locals::check_before_work(ctx, incident.branch, variables)?;
 
     ctx.emit(IncidentResolved { incident: id });
     ctx.set_variables(incident.branch, variables);

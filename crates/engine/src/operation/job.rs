@@ -6,7 +6,7 @@
 use bpmn::ElementIndex;
 
 use super::{check_bytes, check_text, check_variables};
-use crate::account::{calls, rules};
+use crate::account::{calls, locals, rules};
 use crate::back::effects::awaited;
 use crate::command::{FailJob, Variables};
 use crate::ctx::{Ctx, Move, OnFailure};
@@ -54,6 +54,9 @@ pub(crate) fn complete(
     let (branch, element, since) = (activity.branch, activity.element, activity.revision);
     let mut variables = renamed(ctx, element, handler, variables);
     check_variables(ctx, ctx.place_of_results(branch, element), &variables)?;
+    if handler.is_some_and(|it| handler::phase(ctx, element, it) == Some(handler::Phase::Before)) {
+        locals::check_before_work(ctx, branch, &variables)?;
+    }
     let named = people::listener::take(ctx, branch, element, handler, &mut variables)?;
 
     if awaited::complete(ctx, id, &variables) {

@@ -16,6 +16,7 @@ mod ad_hoc_debts;
 mod thrown_payments;
 mod refusals_under_way;
 mod paid_before;
+mod listened_copies;
 mod standing_orders;
 mod begun_anew;
 mod tied_branches;

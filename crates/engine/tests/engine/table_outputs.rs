@@ -99,3 +99,28 @@ fn a_table_that_fails_for_a_new_value_keeps_no_old_approver() {
     let mut family = approved(&overlapping, ("who==head +guarded=amount -> b", BUY), 100);
     says(&family.caller("complete a user=ann; complete b user=bob $amount=9000"), "SERVICE_FAILED");
 }
+
+#[test]
+fn a_version_that_fails_hides_no_change() {
+    let small = table("small", &[("<= 1000", "true")]);
+    let mut family = approved(&small, ("who=ann -> x", &format!("{TO_CFO}\n{BUY}")), 100);
+    family.caller("complete a user=ann");
+    let broken = table("small", &[("<= 1000 EUR)", "true")]);
+    family.members[0].library.deploy_decisions(broken.as_bytes()).unwrap();
+    says(&family.caller("complete b user=bob $amount=9000"), "SERVICE_FAILED");
+    assert_eq!(family.state(), "b");
+}
+
+#[test]
+fn an_output_is_gone_also_if_an_expression_names_the_table() {
+    let named = TASK.replace("Key=\"t\"", "Key=\"${which}\"");
+    for (amount, wanted) in [(9000, "c"), (200, "pay")] {
+        let process = format!("start s -> d\n{named}\nflow d -> x\n{TO_CFO}\n{BUY}");
+        let mut family = Family::of(&process, IDLE);
+        let small = table("small", &[("<= 1000", "true")]);
+        family.members[0].library.deploy_decisions(small.as_bytes()).unwrap();
+        family.caller("start by=ines $amount=100 $which=t");
+        family.caller(&format!("complete b user=bob $amount={amount}"));
+        assert_eq!(family.state(), wanted);
+    }
+}

@@ -90,7 +90,7 @@ impl Walk<'_, '_> {
     }
 
     /// The results of a script, a table, or the mappings of an element that does nothing else.
-    fn computed(&self, step: Step<'_>, seen: &Values) -> Vec<Made> {
+    fn computed(&mut self, step: Step<'_>, seen: &Values) -> Vec<Made> {
         let (ctx, branch, element) = (self.ctx, step.spot.branch, step.visit.element);
         let source = ctx.element(element);
         let mut names: BTreeSet<Arc<str>> = computed::makes(source).map(Arc::from).collect();
@@ -123,7 +123,14 @@ impl Walk<'_, '_> {
         read.extend(skip);
         names.extend(gives.iter().flat_map(|it| it.keys().cloned()));
         let value = |name: &Arc<str>| gives.as_ref()?.get(name).cloned();
-        names.iter().map(|name| self.made(step, seen, &read, name, || value(name))).collect()
+        let made = names.iter().map(|name| self.made(step, seen, &read, name, || value(name)));
+        let mut made = Vec::from_iter(made);
+        if let Some(cause) = seen.cause(&read).filter(|_| model::has_unknown_outputs(source)) {
+            made.extend(
+                self.may_have_set(step, &cause).into_iter().filter(|it| !names.contains(&it.0)),
+            );
+        }
+        made
     }
 
     /// A variable that a step has made of those that it has read. Its value is unknown if one of them is a

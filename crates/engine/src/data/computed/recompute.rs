@@ -105,6 +105,12 @@ pub(crate) fn anew(
         Some(Repeat::MultiInstance(rules)) => work.runs(rules),
         Some(Repeat::Loop { .. }) => Err("each run builds on the one before".to_owned()),
     };
+    // A version of a table that fails may not come to read what the earlier one has read.
+    if let (Err(_), ElementKind::BusinessRuleTask(rule)) = (&gives, &element.kind)
+        && business_rule_task::is_there(ctx, branch, rule)
+    {
+        work.read.extend(ctx.state().variables_seen(branch).into_keys());
+    }
     Some(Anew { read: work.read, gives })
 }
 
