@@ -270,7 +270,8 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
 }
 
 /// The same for what a listener sends before the work of an element, or an operator with an incident there. Nothing
-/// is written yet. A copy under another name may be a working value, unless it is paid or approved.
+/// is written yet. A variable of another name may be a working value, unless it is paid or approved, and loses what it
+/// has taken over as it was.
 pub(crate) fn check_before_work(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -281,13 +282,24 @@ pub(crate) fn check_before_work(
         |it: &&Visit| it.done.is_none() && it.region.is_none() && it.called.is_empty();
     let Some(visit) = own.path.last().filter(has_not_begun) else { return Ok(()) };
     let element = visit.element;
-    let counts = |name: &str| {
-        let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| it == name);
+    let sent = sent.iter().filter(|(name, new)| {
+        let Some(old) = own.locals.get(*name) else { return false };
+        let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| **it == ***name);
         let is_used = calls::leads_to_payment(ctx, element) || is_guarded_in(ctx, element, name);
-        is_source(name) || (is_used && state.variables_seen(branch).keys().any(|it| is_source(it)))
-    };
-    let sent = sent.iter().filter(|it| own.locals.contains_key(it.0) && counts(it.0));
+        let is_lost = |source| holds(source, old) || (holds(old, source) && !holds(new, source));
+        let seen = state.variables_seen(branch);
+        is_source(name) || (is_used && seen.iter().any(|it| is_source(it.0) && is_lost(it.1)))
+    });
     refuse(ctx, element, refused(ctx, (branch, element), &own.locals, sent))
+}
+
+fn holds(whole: &Value, part: &Value) -> bool {
+    whole == part
+        || match whole {
+            Value::List(items) => items.iter().any(|it| holds(it, part)),
+            Value::Context(entries) => entries.values().any(|it| holds(it, part)),
+            _ => false,
+        }
 }
 
 /// Variables, each with the reason why it may not change.

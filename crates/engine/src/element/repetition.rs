@@ -314,12 +314,8 @@ pub(super) fn verdict(
             };
             let mut is_over = state.plan.total.is_some_and(|total| done >= total);
             if let Some(condition) = &rules.completion {
-                let mut told = counters(ctx.state(), activity, done);
-                let names = ctx.model.program(condition).names();
-                if names.iter().any(|it| Some(&**it) == rules.output_collection.as_deref()) {
-                    told.extend(output::so_far(ctx, branch));
-                }
-                is_over |= evaluate::condition_with(ctx, branch, condition, &told)?
+                let counters = counters(ctx.state(), activity, done);
+                is_over |= output::ends_runs(ctx, branch, (rules, condition), counters)?
                     && !waits_for_added(ctx, branch);
             }
             if is_over {

@@ -80,3 +80,18 @@ fn a_failed_payment_is_not_tried_again_with_another_copy() {
     let resolve = format!("resolve #{}", family.incident());
     refuses_only_a_change(&mut family, &resolve, "total");
 }
+
+#[test]
+fn what_a_payment_has_made_of_the_amount_may_change_while_it_keeps_the_amount() {
+    for (formula, sent, is_refused) in [
+        ("string(amount)", r#""€100""#, false),
+        ("{sum: amount, url: 1}", r#"{"sum":100,"url":2}"#, false),
+        ("{sum: amount, url: 1}", r#"{"sum":900,"url":1}"#, true),
+    ] {
+        let pay = payment("order", LISTENER).replace("= amount", &format!("= {formula}"));
+        let mut family =
+            Family::start(&format!("start s -> g\n{CFO} -> x\n{pay}\nflow x -> e\nend e"), IDLE);
+        let printed = family.caller(&format!("complete g user=cfo; complete-job x $order={sent}"));
+        assert_eq!(printed.contains("FIELD_NOT_ALLOWED"), is_refused, "{sent}");
+    }
+}

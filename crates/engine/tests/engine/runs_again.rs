@@ -127,17 +127,44 @@ fn a_move_names_the_added_run_that_it_drops() {
     }
 }
 
-#[test]
-fn a_completion_condition_reads_the_results_of_its_own_pass() {
-    let process = "start s -> a
+/// Three people vote, each in a run, until a condition holds.
+fn voting(condition: &str, votes: &str) -> Family {
+    let process = format!(
+        "start s -> a
         <userTask id=\"a\"><extensionElements><quorate:verdict variable=\"approved\"/><quorate:approval guarded=\"amount\">\
         <quorate:participant users=\"= it\"/></quorate:approval></extensionElements>\
         <multiInstanceLoopCharacteristics quorate:collection=\"= people\" quorate:elementVariable=\"it\" \
         quorate:outputCollection=\"votes\" quorate:outputElement=\"= approved\">\
-        <completionCondition>= count(votes[item = true]) &gt;= 2</completionCondition></multiInstanceLoopCharacteristics></userTask>
-        flow a -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e";
-    let mut family = Family::of(process, IDLE);
-    family.caller(r#"start by=ines $amount=100 $people=["ian","fay","lea"] $votes=[true,true]"#);
+        <completionCondition>= {condition}</completionCondition></multiInstanceLoopCharacteristics></userTask>
+        flow a -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e"
+    );
+    let mut family = Family::of(&process, IDLE);
+    family.caller(&format!(
+        r#"start by=ines $amount=100 $people=["ian","fay","lea"] $votes={votes}"#
+    ));
+    family
+}
+
+#[test]
+fn a_completion_condition_counts_no_run_that_has_not_ended() {
+    for (condition, needed) in [
+        ("count(votes) = count(people)", 3),
+        ("every it in votes satisfies it = true", 3),
+        ("count(votes[item != false]) &gt;= 2", 2),
+        ("count(votes[item != null]) &gt;= 2", 2),
+    ] {
+        let mut family = voting(condition, "[]");
+        for person in &["lea", "ian", "fay"][..needed] {
+            assert_eq!(family.state(), "a", "{condition}");
+            play(&mut family, &format!("complete a user={person}"));
+        }
+        assert_eq!(family.state(), "b", "{condition}");
+    }
+}
+
+#[test]
+fn a_completion_condition_reads_the_results_of_its_own_pass() {
+    let mut family = voting("count(votes[item = true]) &gt;= 2", "[true,true]");
     for (act, wanted) in [
         ("complete a user=ian", "a"),
         ("complete a user=lea", "b"),
