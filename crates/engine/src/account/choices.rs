@@ -333,7 +333,13 @@ impl LeftOut {
         }
         let definition = ctx.model.definition();
         let later = way::since(definition, ctx.state(), visit);
-        let passed: BTreeSet<ElementIndex> = later.iter().map(|it| it.element).collect();
+        // Another token that has only come to an approver answers for nothing on this way.
+        let counts = |it: &&&Visit| {
+            !way::is_decision(ctx.element(it.element))
+                || interrupted::has_approved(ctx, it)
+                || !way::are_side_by_side(ctx.state(), visit, it)
+        };
+        let passed = BTreeSet::from_iter(later.iter().filter(counts).map(|it| it.element));
         let is_met = |element: ElementIndex| {
             element == visit.element
                 || passed.contains(&element)

@@ -26,6 +26,7 @@ const CHOOSES: &str =
     "it is a copy of guarded data, and says who is asked here; change that data instead";
 const STAYS_WITH_TASK: &str =
     "it is a copy that stays with this task, so the process would keep the old value";
+const WAS_APPROVED: &str = "it is guarded in this sub-process, whose people can't be asked again";
 const STAYS_INSIDE: &str = "it is a copy that stays in this sub-process, so the process would keep the old value; map it out";
 
 /// Who holds a variable for the visit that a branch had at a revision. A copy that an activity has under the same
@@ -290,7 +291,37 @@ pub(crate) fn check_before_work(
         let seen = state.variables_seen(branch);
         is_source(name) || (is_used && seen.iter().any(|it| is_source(it.0) && is_lost(it.1)))
     });
-    refuse(ctx, element, refused(ctx, (branch, element), &own.locals, sent))
+    let mut fields = refused(ctx, (branch, element), &own.locals, sent.clone());
+    // An approver may lower a copy and map it elsewhere. Nobody does that for them.
+    let outputs = &ctx.element(element).extras().outputs;
+    let hides = |(name, new): &(&Arc<str>, &Value)| {
+        own.locals[*name] != **new
+            && made_of(ctx.model, element, name).iter().any(|it| **it == ***name)
+            && is_guarded_in(ctx, element, name)
+            && comes_back(ctx, element, name)
+            && outputs.iter().all(|it| it.target != [&***name])
+    };
+    fields.extend(sent.filter(hides).map(|it| (it.0.to_string(), STAYS_WITH_TASK)));
+    refuse(ctx, element, fields)
+}
+
+/// Refuses what a listener sends at the end of a sub-process, if that changes a guarded copy which is handed on. For one
+/// under the name of its source, the guard is asked again.
+pub(crate) fn check_after_work(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    sent: &Variables,
+) -> Result<(), Rejection> {
+    let copies = &ctx.state().branch(branch).locals;
+    let changed = sent.iter().filter(|(name, new)| {
+        copies.get(*name).is_some_and(|it| it != *new)
+            && matches!(ctx.element(element).kind, ElementKind::SubProcess { .. })
+            && made_of(ctx.model, element, name).iter().all(|it| **it != ***name)
+            && is_guarded_in(ctx, element, name)
+            && comes_back(ctx, element, name)
+    });
+    refuse(ctx, element, changed.map(|it| (it.0.to_string(), WAS_APPROVED)).collect())
 }
 
 fn holds(whole: &Value, part: &Value) -> bool {

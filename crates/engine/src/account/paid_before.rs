@@ -159,7 +159,7 @@ fn forgotten(ctx: &Ctx<'_>) -> impl Iterator<Item = String> {
 }
 
 /// The nodes that have paid at the last visit of the element where a branch is, if lines lead there again because
-/// something has gone wrong. Other rounds of a loop are for other things, such as the next instalment. With them comes
+/// something has gone wrong or broken off its sub-process. Other rounds of a loop are for other things, such as the next instalment. With them comes
 /// the revision of that visit.
 fn repeated(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
     let state = ctx.state();
@@ -179,7 +179,11 @@ fn repeated(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
     earlier.retain(|it| *it == last || (is_run && region_of(it) == region_of(&last)));
     let at = last.visit(state).gave;
     let since = Vec::from_iter(way.iter().map(|it| it.visit(state)).filter(|it| it.gave > at));
-    let has_failed = has_setback(ctx, now.element, &since);
+    let breaks_off = |it: &&Visit| {
+        matches!(&ctx.element(it.element).kind, ElementKind::BoundaryEvent { host, interrupting: true, .. }
+            if ctx.model.around(now.element).skip(1).any(|it| it == *host))
+    };
+    let has_failed = since.iter().any(breaks_off) || has_setback(ctx, now.element, &since);
     let paid = earlier.iter().map(|it| it.visit(state)).flat_map(|visit| {
         let record = state.effects().get((visit.element, visit.number));
         let has_no_answer = record.is_some_and(|it| matches!(it.state, EffectState::Lost(_)));

@@ -87,6 +87,19 @@ pub(super) fn since<'s>(
     own.flat_map(|it| &state.branch(*it).path).filter(|it| it.gave > visit.gave).collect()
 }
 
+/// True if two visits that stand are those of tokens that have run side by side.
+pub(super) fn are_side_by_side(state: &Instance, one: &Visit, other: &Visit) -> bool {
+    let all = state.branches_that_stand();
+    let branch_of = |visit: &Visit| {
+        let has_it =
+            |it: &&LocalId| state.branch(**it).path.iter().any(|it| std::ptr::eq(it, visit));
+        all.iter().find(has_it).copied()
+    };
+    let Some((one, other)) = branch_of(one).zip(branch_of(other)) else { return false };
+    is_beside(state, &Vec::from_iter(state.branches_around(one)), other)
+        && !back::with_joined(state, other).contains(&one)
+}
+
 /// True if two branches are in the runs for different items, also once these are over.
 pub(super) fn are_apart(
     definition: &Definition,

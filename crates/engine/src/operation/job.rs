@@ -54,8 +54,10 @@ pub(crate) fn complete(
     let (branch, element, since) = (activity.branch, activity.element, activity.revision);
     let mut variables = renamed(ctx, element, handler, variables);
     check_variables(ctx, ctx.place_of_results(branch, element), &variables)?;
-    if handler.is_some_and(|it| handler::phase(ctx, element, it) == Some(handler::Phase::Before)) {
-        locals::check_before_work(ctx, branch, &variables)?;
+    match handler.and_then(|it| handler::phase(ctx, element, it)) {
+        Some(handler::Phase::Before) => locals::check_before_work(ctx, branch, &variables)?,
+        Some(handler::Phase::After) => locals::check_after_work(ctx, branch, element, &variables)?,
+        None => {}
     }
     let named = people::listener::take(ctx, branch, element, handler, &mut variables)?;
 

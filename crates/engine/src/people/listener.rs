@@ -4,6 +4,7 @@
 //! keeps them in variables that only this visit of the node sees.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Moment, Text, UserTask};
 use expr::Value;
@@ -31,6 +32,15 @@ pub(crate) fn may_name(model: &Model, element: ElementIndex) -> bool {
     matches!(&source.kind, ElementKind::UserTask(task) if task.rules().participants.is_empty())
         && source.extras().handlers.iter().any(|it| is_before_opening(it.moment))
         && !model.has_free_words()
+}
+
+/// The variables that say who is asked at a task, and that a listener may set before it opens.
+pub(crate) fn may_set(model: &Model, element: ElementIndex) -> impl Iterator<Item = &Arc<str>> {
+    let mut handlers = model.definition().element(element).extras().handlers.iter();
+    let listens = handlers.any(|it| it.moment == Moment::Start || is_before_opening(it.moment))
+        && !model.has_free_words();
+    let asked = model.asks_at(element).filter(move |_| listens);
+    asked.flat_map(|it| model.read_by(it)).filter(|it| model.field(it).is_none())
 }
 
 /// Takes the people out of the answer to a job, and returns the local variables that keep them. They stay
@@ -125,8 +135,10 @@ pub(crate) fn replace_earlier(
     else {
         return;
     };
+    let entered = ctx.state().branch(branch).path.last().map_or(0, |it| it.gave);
     if *kind != BackKind::Retract
-        && matches!(with_named(ctx, branch, task), Cow::Owned(_))
+        && (matches!(with_named(ctx, branch, task), Cow::Owned(_))
+            || may_set(ctx.model, element).any(|it| ctx.state().changed_at(it) > entered))
         && super::mean_others_than(ctx, (branch, element), task.rules(), vote)
     {
         let readmission = Readmission { kind: *kind, vote: None };

@@ -95,3 +95,29 @@ fn what_a_payment_has_made_of_the_amount_may_change_while_it_keeps_the_amount() 
         assert_eq!(printed.contains("FIELD_NOT_ALLOWED"), is_refused, "{sent}");
     }
 }
+
+#[test]
+fn a_listener_lowers_no_copy_that_is_only_mapped_elsewhere() {
+    let rules = format!("{LISTENER}<quorate:approval guarded=\"amount\"/>");
+    let task = copying("userTask", "quorate:assignee=\"cfo\"", ("amount", &rules), "");
+    let task = task.replace(
+        "</zeebe:ioMapping>",
+        "<zeebe:output source=\"= amount\" target=\"saw\"/></zeebe:ioMapping>",
+    );
+    let mut family = Family::start(&format!("start s -> x\n{task}\nflow x -> pay\n{PAY}"), IDLE);
+    refuses_only_a_change(&mut family, "complete-job x", "amount");
+}
+
+#[test]
+fn a_listener_at_the_end_of_a_sub_process_changes_no_approved_copy() {
+    let inside = "start ps -> g\nuser g who=cfo +guarded=sum -> pe\nend pe";
+    let sub = copying("subProcess", "", ("sum", &LISTENER.replace("start", "end")), inside);
+    let sub = sub.replace(
+        "</zeebe:ioMapping>",
+        "<zeebe:output source=\"= sum\" target=\"amount\"/></zeebe:ioMapping>",
+    );
+    let mut family = Family::start(&format!("start s -> x\n{sub}\nflow x -> pay\n{PAY}"), IDLE);
+    family.caller("complete g user=cfo");
+    refuses_only_a_change(&mut family, "complete-job x", "sum");
+    assert_eq!(family.state(), "pay");
+}

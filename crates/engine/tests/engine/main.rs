@@ -17,6 +17,7 @@ mod thrown_payments;
 mod refusals_under_way;
 mod paid_before;
 mod listened_copies;
+mod listened_results;
 mod standing_orders;
 mod begun_anew;
 mod tied_branches;

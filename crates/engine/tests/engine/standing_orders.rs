@@ -61,3 +61,43 @@ fn going_back_to_the_task_that_has_paid_does_not_open_it() {
         assert_eq!(family.state(), "b", "{back}");
     }
 }
+
+#[test]
+fn a_guard_that_another_invoice_has_only_come_to_frees_no_payment() {
+    let process = "start s -> r\nuser r who=ines -> e\nend e outcome=closed\nboundary m on=r message=m keep -> x
+        xor x -> w [= amount > 1000], b default\nuser w who=cfo +guarded=amount -> b
+        user b who=bob -> pay\njob pay pays=true -> paid\nend paid outcome=paid";
+    for (second, is_stopped) in [(9000, true), (200, false)] {
+        let mut family = Family::start(process, IDLE);
+        family.members[0].may_stop = true;
+        family.caller(&format!("message m; message m $amount={second}; complete #9 user=bob"));
+        assert_eq!(family.state().contains("amount has changed since x"), is_stopped);
+        assert_eq!(family.members[0].instance.incidents().len(), usize::from(is_stopped));
+    }
+}
+
+#[test]
+fn a_sub_process_that_a_timer_begins_anew_does_not_pay_again() {
+    let mut family = approved(
+        "p\nsub p -> e {\nstart ps -> pay\njob pay pays=true -> b\nuser b who=bob -> pe\nend pe\n}
+        boundary t on=p duration=PT1H -> p\nend e",
+    );
+    family.members[0].may_stop = true;
+    family.caller("complete-job pay; wait 3600000");
+    says(&family.state(), "pay may have paid before the flow went back");
+}
+
+#[test]
+fn the_only_end_approves_whatever_its_name() {
+    for (outcome, wanted) in
+        [("ordered", "w was to be asked again"), ("cancelled", "completed cancelled")]
+    {
+        let process = format!(
+            "start s -> f\nand f -> w, b\nuser w who=cfo +guarded=amount\nuser b who=bob -> t\nend t terminate outcome={outcome}"
+        );
+        let mut family = Family::start(&process, IDLE);
+        family.members[0].may_stop = true;
+        family.caller("complete w user=cfo; complete b user=bob $amount=900");
+        says(&family.state(), wanted);
+    }
+}

@@ -36,6 +36,7 @@ impl Walk<'_, '_> {
                 _ => Vec::new(),
             };
             made.splice(..0, self.answered(step));
+            made.extend(self.outrun(step));
             made.extend(self.of_form(step, &seen));
             seen.set(made.clone());
             if is_run || source.extras().repeat.is_none() {

@@ -53,6 +53,29 @@ impl Walk<'_, '_> {
         made
     }
 
+    /// What an element with listeners has set before a value changed in the same visit.
+    pub(super) fn outrun(&self, step: Step<'_>) -> Vec<Made> {
+        let (ctx, state) = (self.ctx, self.ctx.state());
+        if ctx.element(step.visit.element).extras().handlers.is_empty() {
+            return Vec::new();
+        }
+        let within = began_at(state, step.spot)..step.until;
+        let own = ctx.model.used_names().into_iter().filter(|name| {
+            within.contains(&state.changed_at(name))
+                && state.writer_of(name).is_none_or(|it| it.person.is_empty())
+                && ![DECISION, DECISIONS].contains(name)
+                && !self.changed.contains(*name)
+                && !self.makers.contains_key(*name)
+                && ctx.model.field(name).is_none_or(|it| it.calculate.is_none())
+        });
+        let stale = own.filter_map(|name| {
+            let seen = self.seen(step, state.changed_at(name));
+            let inside = seen.sources().filter(|it| within.contains(&state.changed_at(it)));
+            Some(seen.cause(inside)?.may_make(&name.into(), step.until))
+        });
+        stale.collect()
+    }
+
     /// The variables that an element may have set with other values, because what steers it reads a stale one.
     pub(super) fn steered(&mut self, step: Step<'_>) -> Vec<Made> {
         let (ctx, element) = (self.ctx, step.visit.element);

@@ -1,0 +1,51 @@
+//! What a listener has found out for one value does not hold for another, even within its own element.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const PAY: &str = "job pay pays=true -> e\nend e";
+
+/// The element `u`, with a listener at its start.
+fn listened(tag: &str, attributes: &str, settings: &str, inside: &str) -> String {
+    format!(
+        "start s -> u\n<{tag} id=\"u\" {attributes}><extensionElements>{settings}\
+        <camunda:executionListener event=\"start\" class=\"l\"/></extensionElements>\n{inside}\n</{tag}>"
+    )
+}
+
+#[test]
+fn the_approver_whom_a_listener_has_set_is_chosen_again() {
+    let rules = "<quorate:approval guarded=\"amount\"/>";
+    let task = listened("userTask", "quorate:assignee=\"${approver}\"", rules, "");
+    for change in ["set $amount=9000", "complete u user=mia; complete b user=bob $amount=9000"] {
+        let process = format!("{task}\nflow u -> b\nuser b who=bob -> pay\n{PAY}");
+        let mut family = Family::start(&process, IDLE);
+        family.caller(&format!(
+            "complete-job u $approver=mia; {change}; complete-job u $approver=cfo"
+        ));
+        says(&family.caller("complete u user=mia"), "NOT_AUTHORIZED");
+        assert!(!family.caller("complete u user=cfo").starts_with('!'), "{change}");
+    }
+}
+
+#[test]
+fn a_change_inside_an_element_asks_its_listener_again() {
+    let inside = "start ps -> m\nuser m who=mia -> pe\nend pe";
+    for (element, task) in [
+        (listened("userTask", "quorate:assignee=\"mia\"", "", ""), "u"),
+        (listened("subProcess", "", "", inside), "m"),
+    ] {
+        for (sent, wanted) in [("$amount=9000", "c"), ("$note=1", "pay")] {
+            let process = format!(
+                "{element}\nflow u -> x\nxor x -> c [= big], pay default\nuser c who=cfo +guarded=amount -> pay\n{PAY}"
+            );
+            let mut family = Family::start(&process, IDLE);
+            family.caller(&format!("complete-job u $big=false; complete {task} user=mia {sent}"));
+            if wanted == "c" {
+                family.caller(&format!("complete-job u $big=true; complete {task} user=mia"));
+            }
+            assert_eq!(family.state(), wanted, "{element}");
+        }
+    }
+}
