@@ -152,13 +152,14 @@ fn stands_for(
 }
 
 /// True if an outcome stands for the approval of a node. One that only an event leads to, such as `cancelled`, does
-/// not, unless the process has no other. A caller goes on with any.
+/// not. The only end of a process does, unless its name means no. A caller goes on with any.
 pub(super) fn means_approval(ctx: &Ctx<'_>, node: ElementIndex, outcome: &str) -> bool {
     let has_it = |it: &Point| matches!(&ctx.element(it.element()).kind, ElementKind::EndEvent(end) if end.outcome == outcome);
     let mut ends = ctx.model.definition().elements.iter().filter(|it| approves(it));
     ctx.state().parent().is_some()
         || is_yes(outcome)
         || (!crate::is_refusal(outcome)
+            && without_events(ctx, ctx.model.definition().start.map(Point::In)).iter().any(has_it)
             && ends
                 .all(|it| matches!(&it.kind, ElementKind::EndEvent(end) if end.outcome == outcome)))
         || without_events(ctx, [Point::Out(node)]).iter().any(has_it)

@@ -1,12 +1,16 @@
 //! Going back undoes no payment unless a handler has finished. Whatever has led the flow back, and whichever way it takes
 //! then, only an administrator lets another payment follow, or the request end with other values than were paid.
 
-use std::collections::BTreeSet;
+mod setbacks;
 
-use bpmn::{ElementIndex, ElementKind, Trigger};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind};
 
 use super::recount::Retry;
-use super::{Entry, Point, called, calls, can_reach, choices, pays, rests, waivers};
+use super::words::is_approval;
+use super::{Entry, called, calls, choices, pays, rests, waivers, way};
 use crate::approval::valid_decisions;
 use crate::back::{Held, Spot, effects};
 use crate::ctx::Ctx;
@@ -15,7 +19,6 @@ use crate::instance::{
     Activity, Doer, EffectRecord, EffectState, Instance, Place, Transition, Visit, VisitId,
 };
 use crate::key::{Key, LocalId};
-use crate::{is_refusal, is_yes};
 
 /// The id of this debt among those of its kind. That of a skipped refund is the revision at which its payment began.
 const ID: u64 = 0;
@@ -28,11 +31,11 @@ pub(super) fn before_payment(
 ) -> Option<Entry> {
     fn of_callers(ctx: &Ctx<'_>) -> Vec<String> {
         let read = |it: &Ctx<'_>, call: &Activity| {
-            [dropped(it), repeated(it, call.branch).unwrap_or_default().0, of_callers(it)].concat()
+            [dropped(it), repeated(it, call.branch).0, of_callers(it)].concat()
         };
         calls::in_caller(ctx, read).unwrap_or_default()
     }
-    let (repeated, since) = repeated(ctx, branch).unwrap_or_default();
+    let (repeated, since) = repeated(ctx, branch);
     let nodes = list([dropped_with_calls(ctx), repeated, of_callers(ctx)].concat())?;
     let reason =
         format!("{nodes} may have paid before the flow went back, and nothing has undone that");
@@ -42,8 +45,8 @@ pub(super) fn before_payment(
 /// The debt of an end if the flow has gone back over the last payment, and a guarded value has changed since. An earlier
 /// one, such as a deposit, was made for the values of its time.
 pub(super) fn before_end(ctx: &Ctx<'_>, end: ElementIndex) -> Option<Entry> {
-    let state = ctx.state();
-    if state.account().cut_at() == 0 {
+    let (state, left) = (ctx.state(), begun_anew(ctx, None));
+    if state.account().cut_at() == 0 && left.is_empty() {
         return None;
     }
     let held = Held::of(ctx.model, state);
@@ -54,14 +57,27 @@ pub(super) fn before_end(ctx: &Ctx<'_>, end: ElementIndex) -> Option<Entry> {
     let of_tasks =
         of_people(ctx).map(|it| (it.revision, vec![id(ctx, it)], it.undone.is_some(), None));
     let last = of_work.chain(of_tasks).filter(|it| !it.1.is_empty()).max_by_key(|it| it.0);
-    let (read_at, nodes, _, answered) = last.filter(|it| it.2)?;
+    let (read_at, nodes, is_dropped, answered) = last?;
+    let is_dropped = is_dropped || left.iter().any(|it| it.0 == nodes);
     // What the payment itself has answered is what it has paid.
-    let is_answer =
-        |name| answered.is_some_and(|it| it.contains(name)) && state.writer_of(name).is_none();
+    let is_answer = |name: &Arc<str>| match state.writer_of(name) {
+        Some(writer) => writer.vote == read_at && answered.is_none(),
+        None => answered.is_some_and(|it| it.contains(name)),
+    };
     let changed = rests::changed(state, Instance::ROOT_BRANCH, read_at, 0);
     let changed = changed.iter().filter(|it| !is_answer(&it.name));
-    let names =
-        changed.filter(|it| choices::is_guarded(ctx, &it.name)).map(|it| it.name.to_string());
+    // The flow may have jumped over the payment, or kept its branch, after the approval for it was undone.
+    let has_lost_guard = |name: &str| {
+        state.decisions().iter().any(|it| {
+            it.undone
+                .as_ref()
+                .is_some_and(|undone| (it.revision..undone.revision).contains(&read_at))
+                && rests::guards(ctx, it.element, name)
+        })
+    };
+    let counts =
+        |name: &str| if is_dropped { choices::is_guarded(ctx, name) } else { has_lost_guard(name) };
+    let names = changed.filter(|it| counts(&it.name)).map(|it| it.name.to_string());
     let (names, nodes) = (list(names.collect())?, list(nodes)?);
     debt(
         ctx,
@@ -158,81 +174,69 @@ fn forgotten(ctx: &Ctx<'_>) -> impl Iterator<Item = String> {
     state.lost_says().filter(is_forgotten).map(|it| ctx.element(it.0).id.clone())
 }
 
+/// The nodes whose payments lines have gone back over before a branch pays, with the revision of the newest.
+fn repeated(ctx: &Ctx<'_>, branch: LocalId) -> (Vec<String>, u64) {
+    let all = again(ctx, branch).into_iter().chain(begun_anew(ctx, Some(branch)));
+    all.fold((Vec::new(), 0), |all, it| ([all.0, it.0].concat(), all.1.max(it.1)))
+}
+
 /// The nodes that have paid at the last visit of the element where a branch is, if lines lead there again because
-/// something has gone wrong or broken off its sub-process. Other rounds of a loop are for other things, such as the next instalment. With them comes
+/// something has gone wrong. Other rounds of a loop are for other things, such as the next instalment. With them comes
 /// the revision of that visit.
-fn repeated(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
+fn again(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
     let state = ctx.state();
     let now = state.branch(branch).path.last().filter(|it| it.number > 1)?;
-    let way = Vec::from_iter(state.way().into_iter().map(|(branch, index)| Spot { branch, index }));
-    let mut earlier = way.clone();
+    let mut earlier = way_for(ctx, Some(branch));
     earlier.retain(|spot| {
         let it = spot.visit(state);
         it.element == now.element
             && it.number < now.number
-            && !state.is_of_another_run(spot.branch, branch)
             && it.region.is_none_or(|it| !state.region(it).open)
     });
     let last = earlier.iter().copied().max_by_key(|it| it.visit(state).number)?;
     let region_of = |it: &Spot| state.branch(it.branch).region;
     let is_run = state.region(region_of(&last)).element == Some(now.element);
     earlier.retain(|it| *it == last || (is_run && region_of(it) == region_of(&last)));
-    let at = last.visit(state).gave;
-    let since = Vec::from_iter(way.iter().map(|it| it.visit(state)).filter(|it| it.gave > at));
-    let breaks_off = |it: &&Visit| {
-        matches!(&ctx.element(it.element).kind, ElementKind::BoundaryEvent { host, interrupting: true, .. }
-            if ctx.model.around(now.element).skip(1).any(|it| it == *host))
-    };
-    let has_failed = since.iter().any(breaks_off) || has_setback(ctx, now.element, &since);
-    let paid = earlier.iter().map(|it| it.visit(state)).flat_map(|visit| {
+    let has_failed = setbacks::lead_back(ctx, last);
+    let has_no_answer = |visit: &Visit| {
         let record = state.effects().get((visit.element, visit.number));
-        let has_no_answer = record.is_some_and(|it| matches!(it.state, EffectState::Lost(_)));
-        let work = record.map(|it| made(ctx, (visit.element, visit.number), it));
-        let own =
-            of_people(ctx).filter(|it| visit.decided.iter().any(|own| own.revision == it.revision));
-        let nodes = work.into_iter().flatten().chain(own.map(|it| id(ctx, it)));
-        nodes.filter(move |_| has_failed || has_no_answer)
-    });
-    Some((Vec::from_iter(paid), at)).filter(|it| !it.0.is_empty())
+        record.is_some_and(|it| matches!(it.state, EffectState::Lost(_)))
+    };
+    let visits = earlier.iter().map(|it| it.visit(state));
+    let paid = visits.filter(|it| has_failed || has_no_answer(it)).flat_map(|it| paid_at(ctx, it));
+    Some((Vec::from_iter(paid), last.visit(state).gave)).filter(|it| !it.0.is_empty())
 }
 
-/// True if one of these visits lies behind a payment, and has led back to it by a line for rework, or by the way of a
-/// refusal or an error.
-fn has_setback(ctx: &Ctx<'_>, payment: ElementIndex, since: &[&Visit]) -> bool {
-    let definition = ctx.model.definition();
-    let before = can_reach(definition, definition.start.map(Point::In), Some(payment));
-    // A way that joins the ordinary loop again leads to its next round.
-    let is_own_way = |first: ElementIndex, from: usize| {
-        let ordinary = can_reach(definition, [Point::Out(payment)], Some(first));
-        let joins = |it: &&Visit| {
-            ordinary.contains(&Point::Out(it.element)) && !before.contains(&Point::Out(it.element))
-        };
-        let mut later = since[from..].iter().skip_while(|it| it.element != first);
-        first == payment
-            || !ordinary.contains(&Point::In(payment))
-            || !later.any(|it| it.element != payment && joins(it))
-    };
-    let refuses = |there: &Ctx<'_>| {
-        called::is_rejected(there)
-            || there.state().decision_of(Instance::ROOT_BRANCH).is_some_and(is_refusal)
-    };
-    let is_refused = |visit: &Visit| {
-        ctx.state().decision_at(visit).is_some_and(is_refusal)
-            || visit.called.last().is_some_and(|it| called::inside(ctx, *it, refuses) == Some(true))
-    };
-    let mut behind =
-        since.iter().enumerate().filter(|it| !before.contains(&Point::Out(it.1.element)));
-    behind.any(|(at, visit)| {
-        let source = ctx.element(visit.element);
-        let taken = visit.decision.as_ref().map_or(&source.outgoing, |it| &it.flows);
-        let is_error = matches!(&source.kind, ElementKind::BoundaryEvent { catch, .. }
-            if catch.triggers.iter().any(|it| matches!(it, Trigger::Error(_))));
-        let choice = since[at..].iter().find_map(|it| it.decision.as_ref());
-        let mut chosen = choice.into_iter().flat_map(|it| &it.flows);
-        taken.iter().any(|it| definition.flow(*it).rework)
-            || (is_error && is_own_way(visit.element, at))
-            || (is_refused(visit) && chosen.any(|it| is_own_way(definition.flow(*it).target, at)))
-    })
+/// The same for the last payment of each element, if a setback has led to before all its rounds.
+fn begun_anew(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<(Vec<String>, u64)> {
+    let state = ctx.state();
+    if choices::all(ctx).all(|it| state.visits(it) < 2) {
+        return Vec::new();
+    }
+    let mut way = way_for(ctx, to);
+    way.sort_by_key(|it| it.visit(state).gave);
+    let payments = choices::all(ctx).filter(|it| calls::leads_to_payment(ctx, *it));
+    let left = payments.filter_map(|payment| {
+        let mut own = way.iter().rev().filter(|it| it.visit(state).element == payment);
+        let last = *own.find(|it| !paid_at(ctx, it.visit(state)).is_empty())?;
+        setbacks::begin_anew(ctx, last).then(|| last.visit(state))
+    });
+    left.map(|it| (paid_at(ctx, it), it.gave)).collect()
+}
+
+/// The visits that stand, without those for other items than that of a branch.
+fn way_for(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Spot> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let all = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
+    all.filter(|it| to.is_none_or(|to| !way::are_apart(definition, state, to, it.branch))).collect()
+}
+
+fn paid_at(ctx: &Ctx<'_>, visit: &Visit) -> Vec<String> {
+    let own = (visit.element, visit.number);
+    let work = ctx.state().effects().get(own).map(|it| made(ctx, own, it));
+    let votes =
+        of_people(ctx).filter(|it| visit.decided.iter().any(|own| own.revision == it.revision));
+    work.into_iter().flatten().chain(votes.map(|it| id(ctx, it))).collect()
 }
 
 fn dropped_with_calls(ctx: &Ctx<'_>) -> Vec<String> {
@@ -273,7 +277,7 @@ pub(crate) fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transi
     let state = ctx.state();
     state.decisions().iter().filter(move |vote| {
         pays(ctx.element(vote.element))
-            && vote.decision.as_deref().is_none_or(is_yes)
+            && is_approval(vote.decision.as_deref())
             && state.ever_added_at(vote.element).all(|it| it.person != vote.operator)
             && !is_refunded(ctx, vote.element, vote.revision)
     })

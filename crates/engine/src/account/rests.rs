@@ -109,7 +109,8 @@ pub(crate) fn of_choice_among(
     counts: &dyn Fn(&Changed) -> bool,
 ) -> Vec<Arc<str>> {
     // Nobody knows whom a worker would name now.
-    let is_by_worker = people::are_named_by_worker(ctx.model, node);
+    let is_by_worker = people::are_named_by_worker(ctx.model, node)
+        || people::listener::has_set_at(ctx, node).is_some();
     if !people::may_vary(ctx.model, node) {
         return Vec::new();
     }

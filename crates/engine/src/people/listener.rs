@@ -4,7 +4,6 @@
 //! keeps them in variables that only this visit of the node sees.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Moment, Text, UserTask};
 use expr::Value;
@@ -34,13 +33,15 @@ pub(crate) fn may_name(model: &Model, element: ElementIndex) -> bool {
         && !model.has_free_words()
 }
 
-/// The variables that say who is asked at a task, and that a listener may set before it opens.
-pub(crate) fn may_set(model: &Model, element: ElementIndex) -> impl Iterator<Item = &Arc<str>> {
-    let mut handlers = model.definition().element(element).extras().handlers.iter();
-    let listens = handlers.any(|it| it.moment == Moment::Start || is_before_opening(it.moment))
-        && !model.has_free_words();
-    let asked = model.asks_at(element).filter(move |_| listens);
-    asked.flat_map(|it| model.read_by(it)).filter(|it| model.field(it).is_none())
+/// The revision at which a listener last changed a variable that says who is asked at a task, if that has listeners.
+pub(crate) fn has_set_at(ctx: &Ctx<'_>, element: ElementIndex) -> Option<u64> {
+    let mut handlers = ctx.element(element).extras().handlers.iter();
+    let listens = handlers.any(|it| it.moment == Moment::Start || is_before_opening(it.moment));
+    let asked = ctx.model.asks_at(element).filter(|_| listens && !ctx.model.has_free_words());
+    asked
+        .flat_map(|it| ctx.model.read_by(it))
+        .filter_map(|it| ctx.state().set_by_listener_at(it))
+        .max()
 }
 
 /// Takes the people out of the answer to a job, and returns the local variables that keep them. They stay
@@ -138,7 +139,7 @@ pub(crate) fn replace_earlier(
     let entered = ctx.state().branch(branch).path.last().map_or(0, |it| it.gave);
     if *kind != BackKind::Retract
         && (matches!(with_named(ctx, branch, task), Cow::Owned(_))
-            || may_set(ctx.model, element).any(|it| ctx.state().changed_at(it) > entered))
+            || has_set_at(ctx, element) > Some(entered))
         && super::mean_others_than(ctx, (branch, element), task.rules(), vote)
     {
         let readmission = Readmission { kind: *kind, vote: None };

@@ -292,7 +292,6 @@ fn outcome(rules: &Approval, units: &[UnitSpec]) -> Option<Outright> {
 pub(crate) fn are_named_by_worker(model: &Model, node: ElementIndex) -> bool {
     has_resolver(crate::approval::rules_at(model, node, &TaskOrigin::Flow))
         || listener::may_name(model, node)
-        || listener::may_set(model, node).next().is_some()
         || model.asks_at(node).any(|it| model.has_bean_call(it))
 }
 

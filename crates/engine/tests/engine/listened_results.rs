@@ -49,3 +49,16 @@ fn a_change_inside_an_element_asks_its_listener_again() {
         }
     }
 }
+
+#[test]
+fn a_listener_that_has_set_nothing_has_nobody_asked_again() {
+    let rules = "<quorate:approval guarded=\"amount\"/>";
+    let task = listened("userTask", "quorate:assignee=\"${boss}\"", rules, "");
+    let process = format!(
+        "{task}\nflow u -> x\nxor x -> c [= audit], pay default\nuser c who=cfo +guarded=amount -> pay\n{PAY}"
+    );
+    let mut family = Family::of(&process, IDLE);
+    family.caller("start by=ines $amount=100 $boss=mia; complete-job u; set $audit=false");
+    family.caller("complete u user=mia $amount=80");
+    assert_eq!(family.state(), "pay");
+}

@@ -19,6 +19,7 @@ mod paid_before;
 mod listened_copies;
 mod listened_results;
 mod standing_orders;
+mod setbacks;
 mod begun_anew;
 mod tied_branches;
 mod dropped_nodes;

@@ -11,7 +11,7 @@ use expr::Value;
 
 use super::results::has_later_visit;
 use super::stale::{Made, Stale, Values};
-use super::{Step, Walk, began_at};
+use super::{Step, Walk, began_at, opened_after};
 use crate::account::choices::{self, LeftOut};
 use crate::account::{Point, calls, refusals, rests};
 use crate::command::Variables;
@@ -60,12 +60,15 @@ impl Walk<'_, '_> {
             return Vec::new();
         }
         let within = began_at(state, step.spot)..step.until;
+        let opening = within.start..opened_after(state, step.visit, within.start);
         let own = ctx.model.used_names().into_iter().filter(|name| {
-            within.contains(&state.changed_at(name))
+            let writes = state.account().given().get(*name).into_iter().flatten();
+            let last = writes.rev().find(|it| it.is_new).and_then(|it| it.by);
+            (last == Some((step.visit.element, step.visit.number))
+                || state.set_by_listener_at(name).is_some_and(|it| opening.contains(&it)))
                 && state.writer_of(name).is_none_or(|it| it.person.is_empty())
                 && ![DECISION, DECISIONS].contains(name)
                 && !self.changed.contains(*name)
-                && !self.makers.contains_key(*name)
                 && ctx.model.field(name).is_none_or(|it| it.calculate.is_none())
         });
         let stale = own.filter_map(|name| {

@@ -49,6 +49,18 @@ impl Account {
 }
 
 impl Instance {
+    /// When a variable of the process got its value, if no start, person, step or event gave it. Then a listener did, or
+    /// an operator.
+    pub(crate) fn set_by_listener_at(&self, name: &str) -> Option<u64> {
+        let (at, first) = (self.changed_at(name), self.branch(Self::ROOT_BRANCH).path.first()?);
+        let mut writes = self.account.given().get(name).into_iter().flatten();
+        (at > first.gave.max(first.left)
+            && self.variable_in(Self::ROOT_REGION, name).is_some()
+            && self.writer_of(name).is_none()
+            && writes.all(|it| it.at != at || it.by.is_none()))
+        .then_some(at)
+    }
+
     /// Enters a fact. This comes before the fact changes anything else.
     pub(in crate::instance) fn enter_giver(&mut self, event: &Event) {
         let next = |element| (element, self.visits(element) + 1);

@@ -1,0 +1,108 @@
+//! A refusal or an error that leads back over a payment stops the next one, however the process is drawn.
+
+use crate::computed_values::computes;
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const PAID: &str = "may have paid before the flow went back";
+const CHANGED: &str = "amount has changed since pay paid";
+const REVIEW: &str = "user b who=bob -> y\nxor y -> a [= decision = \"reject\"], e default\nend e";
+const AGAIN: &str = "complete b user=bob decision=reject; complete a user=mia";
+
+/// Where a request is after Mia's approval and these commands.
+fn after(rest: &str, commands: &str) -> String {
+    let mut family = approved(rest, IDLE);
+    family.caller(commands);
+    family.state()
+}
+
+fn approved(rest: &str, called: &str) -> Family {
+    let mut family =
+        Family::start(&format!("start s -> a\nuser a who=mia +guarded=amount -> {rest}"), called);
+    family.members[0].may_stop = true;
+    family.caller("complete a user=mia");
+    family
+}
+
+#[test]
+fn a_payment_that_the_flow_can_pass_by_is_not_made_again() {
+    let optional =
+        format!("x\nxor x -> pay [= amount > 50], b default\njob pay pays=true -> b\n{REVIEW}");
+    says(&after(&optional, &format!("complete-job pay; {AGAIN}")), PAID);
+    says(
+        &after(&optional, &format!("complete-job pay; {AGAIN} $amount=10; complete b user=bob")),
+        CHANGED,
+    );
+    let either = optional.replace("b default\njob", "bank default\njob bank pays=true -> b\njob");
+    says(&after(&either, &format!("complete-job pay; {AGAIN} $amount=10")), PAID);
+    let forked = format!("f\nand f -> pay, j\njob pay pays=true -> j\nand j -> b\n{REVIEW}");
+    says(&after(&forked, &format!("complete-job pay; {AGAIN}")), PAID);
+}
+
+#[test]
+fn instalments_go_on_after_a_setback_unless_it_leads_to_before_the_first() {
+    let [first, next] = [("k", "0"), ("l", "n + 1")].map(|it| computes(it.0, "n", it.1));
+    let process = |back: &str| {
+        format!(
+            "k\n{first}\nflow k -> b\nuser b who=bob -> y\nxor y -> m [= decision = \"reject\"], pay default
+            user m who=max -> {back}\njob pay pays=true -> l\nboundary bad on=pay error=E -> m\n{next}\nflow l -> x
+            xor x -> b [= n < 2], e default\nend e"
+        )
+    };
+    for setback in ["complete b user=bob decision=reject", "complete b user=bob; error pay"] {
+        let acts = format!("complete b user=bob; complete-job pay; {setback}; complete m user=max");
+        assert_eq!(
+            after(&process("b"), &format!("{acts}; complete b user=bob")),
+            "pay",
+            "{setback}"
+        );
+        says(
+            &after(&process("a"), &format!("{acts}; complete a user=mia; complete b user=bob")),
+            PAID,
+        );
+    }
+}
+
+#[test]
+fn a_sub_process_that_loops_for_a_reject_pays_once() {
+    let looped = "p\nsub p -> e {\n<standardLoopCharacteristics><loopCondition>= decision = \"reject\"</loopCondition>\
+        </standardLoopCharacteristics>\nstart ps -> pay\njob pay pays=true -> b\nuser b who=bob -> pe\nend pe\n}\nend e";
+    says(&after(looped, "complete-job pay; complete b user=bob decision=reject"), PAID);
+}
+
+#[test]
+fn a_call_that_has_paid_and_was_rejected_does_not_pay_again() {
+    let mut family = approved(
+        "c\nCALL\nflow c -> x\nxor x -> a [= calledOutcomeClass = \"rejected\"], e default\nend e",
+        "start s -> pay\njob pay pays=true -> b\nuser b who=bob -> e\nend e",
+    );
+    family.child("complete-job pay; complete b user=bob decision=reject");
+    family.caller("complete a user=mia");
+    says(&family.members[2].instance.incidents().values().next().unwrap().message, PAID);
+}
+
+#[test]
+fn a_cashier_has_paid_with_any_word_that_approves() {
+    let process = "pay\nuser pay who=tom pays=true +words=paid -> b\nuser b who=bob -> e\nend e";
+    let acts = "complete pay user=tom decision=paid; return b user=bob to=a; complete a user=mia";
+    says(&after(process, acts), PAID);
+}
+
+#[test]
+fn a_request_does_not_end_with_another_value_than_a_spared_cashier_has_paid() {
+    let cashier = "user pay who=tom pays=true";
+    let straight =
+        format!("pay\n{cashier} -> b\nuser b who=bob back.resubmit=straight_back -> e\nend e");
+    let forked = format!(
+        "f\nand f -> pay, b\n{cashier} -> j\nuser b who=bob back.outOfParallel=true -> j\nand j -> e\nend e"
+    );
+    for (process, how) in [(straight, ""), (forked, "siblings=keep")] {
+        for (sent, wanted) in [("$amount=50", CHANGED), ("$note=1", "completed e")] {
+            let acts = format!(
+                "complete pay user=tom; return b user=bob to=a {how}; complete a user=mia {sent}; complete b user=bob"
+            );
+            says(&after(&process, &acts), wanted);
+        }
+    }
+}
