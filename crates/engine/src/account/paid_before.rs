@@ -9,7 +9,6 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::recount::Retry;
-use super::words::is_approval;
 use super::{Entry, called, calls, choices, pays, rests, waivers, way};
 use crate::approval::valid_decisions;
 use crate::back::{Held, Spot, effects};
@@ -19,6 +18,7 @@ use crate::instance::{
     Activity, Doer, EffectRecord, EffectState, Instance, Place, Transition, Visit, VisitId,
 };
 use crate::key::{Key, LocalId};
+use crate::{is_refusal, is_yes};
 
 /// The id of this debt among those of its kind. That of a skipped refund is the revision at which its payment began.
 const ID: u64 = 0;
@@ -36,9 +36,17 @@ pub(super) fn before_payment(
         calls::in_caller(ctx, read).unwrap_or_default()
     }
     let (repeated, since) = repeated(ctx, branch);
-    let nodes = list([dropped_with_calls(ctx), repeated, of_callers(ctx)].concat())?;
-    let reason =
-        format!("{nodes} may have paid before the flow went back, and nothing has undone that");
+    let reason = match list([dropped_with_calls(ctx), repeated, of_callers(ctx)].concat()) {
+        Some(nodes) => {
+            format!("{nodes} may have paid before the flow went back, and nothing has undone that")
+        }
+        None => {
+            let event = &ctx.element(setbacks::undone_throw(ctx, branch)?).id;
+            format!(
+                "the flow has gone back to before what {event} has caught, which starts this payment"
+            )
+        }
+    };
     debt(ctx, (payment, since), reason)
 }
 
@@ -158,20 +166,19 @@ fn dropped(ctx: &Ctx<'_>) -> Vec<String> {
     let holds = valid_decisions::held(ctx.model, state);
     let cashiers =
         of_people(ctx).filter(|it| !holds.contains_key(&it.revision)).map(|it| id(ctx, it));
-    jobs.chain(cashiers).chain(forgotten(ctx)).collect()
+    jobs.chain(cashiers).chain(forgotten(ctx, &holds)).collect()
 }
 
 /// The tasks that pay and were undone, if the instance no longer keeps what was decided there.
-fn forgotten(ctx: &Ctx<'_>) -> impl Iterator<Item = String> {
+fn forgotten(ctx: &Ctx<'_>, holds: &valid_decisions::Held) -> Vec<String> {
     let state = ctx.state();
-    let is_forgotten = move |&(node, (_, undone_at)): &(ElementIndex, (u32, u64))| {
-        matches!(ctx.element(node).kind, ElementKind::UserTask(_))
-            && pays(ctx.element(node))
-            && state.decisions_gap() >= undone_at
-            && state.decisions().iter().all(|it| it.element != node)
-            && !is_refunded(ctx, node, 0)
-    };
-    state.lost_says().filter(is_forgotten).map(|it| ctx.element(it.0).id.clone())
+    let lost = state.lost_approvals().filter(|&(node, vote)| {
+        pays(ctx.element(node))
+            && state.decisions_gap() >= vote
+            && !holds.contains_key(&vote)
+            && !is_refunded(ctx, node, vote)
+    });
+    lost.map(|it| ctx.element(it.0).id.clone()).collect()
 }
 
 /// The nodes whose payments lines have gone back over before a branch pays, with the revision of the newest.
@@ -197,7 +204,12 @@ fn again(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
     let region_of = |it: &Spot| state.branch(it.branch).region;
     let is_run = state.region(region_of(&last)).element == Some(now.element);
     earlier.retain(|it| *it == last || (is_run && region_of(it) == region_of(&last)));
-    let has_failed = setbacks::lead_back(ctx, last);
+    let has_failed = match state.is_of_another_run(last.branch, branch) {
+        true => setbacks::has_ended_round(ctx, last),
+        false => {
+            setbacks::lead_back(ctx, last) || setbacks::undone_throw(ctx, last.branch).is_some()
+        }
+    };
     let has_no_answer = |visit: &Visit| {
         let record = state.effects().get((visit.element, visit.number));
         record.is_some_and(|it| matches!(it.state, EffectState::Lost(_)))
@@ -277,7 +289,10 @@ pub(crate) fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transi
     let state = ctx.state();
     state.decisions().iter().filter(move |vote| {
         pays(ctx.element(vote.element))
-            && is_approval(vote.decision.as_deref())
+            && vote.decision.as_deref().is_none_or(|word| {
+                is_yes(word)
+                    || !(is_refusal(word) || setbacks::is_word_for_one(ctx, vote.element, word))
+            })
             && state.ever_added_at(vote.element).all(|it| it.person != vote.operator)
             && !is_refunded(ctx, vote.element, vote.revision)
     })

@@ -100,6 +100,15 @@ pub(super) fn are_side_by_side(state: &Instance, one: &Visit, other: &Visit) -> 
         && !back::with_joined(state, other).contains(&one)
 }
 
+/// True if two branches are in different runs or rounds of one repeated activity, also once that is over.
+pub(super) fn are_of_other_runs(state: &Instance, one: LocalId, other: LocalId) -> bool {
+    let is_run = |id: &LocalId| {
+        let branch = state.branch(*id);
+        branch.path.first().is_some_and(|it| state.has_runs_of(branch.region, it.element))
+    };
+    is_beside(state, &Vec::from_iter(state.branches_around(one).filter(is_run)), other)
+}
+
 /// True if two branches are in the runs for different items, also once these are over.
 pub(super) fn are_apart(
     definition: &Definition,

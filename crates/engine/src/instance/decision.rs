@@ -236,7 +236,7 @@ impl Instance {
     }
 
     /// True for the region visit with the runs of a repeated element.
-    fn has_runs_of(&self, region: LocalId, element: ElementIndex) -> bool {
+    pub(crate) fn has_runs_of(&self, region: LocalId, element: ElementIndex) -> bool {
         let region = self.region(region);
         region.activity.is_some() && region.element == Some(element)
     }

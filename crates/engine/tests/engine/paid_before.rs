@@ -277,6 +277,16 @@ fn the_payment_of_a_cashier_counts_after_many_later_decisions() {
 }
 
 #[test]
+fn a_cashier_who_has_only_returned_has_not_paid_after_many_later_decisions() {
+    let people = Vec::from_iter((0..25).map(|it| format!("p{it}")));
+    let vote = format!("user v who={} +mode=all -> pay", people.join(","));
+    let mut family = approved(&format!("{CFO} -> v\n{vote}\n{CASHIER} -> b\n{BOB}"), IDLE);
+    let votes = Vec::from_iter(people.iter().map(|it| format!("complete v user={it}"))).join("; ");
+    family.caller(&format!("{votes}; return pay user=kim to=a; complete a user=cfo; {votes}"));
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
 fn a_migration_is_refused_if_the_new_version_may_pay_the_same_again() {
     let old = format!("{CFO} -> pay\n{JOB} -> b\n{BOB}");
     let (renamed, returned) =

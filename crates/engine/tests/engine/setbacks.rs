@@ -106,3 +106,60 @@ fn a_request_does_not_end_with_another_value_than_a_spared_cashier_has_paid() {
         }
     }
 }
+
+#[test]
+fn a_cashier_whose_word_leads_back_has_not_paid() {
+    let process =
+        "pay\nuser pay who=tom pays=true -> x\nxor x -> m [= decision = \"query\"], e default
+        user m who=max -> pay\nend e";
+    let acts = "complete pay user=tom decision=query; return m user=max to=a; complete a user=mia";
+    assert_eq!(after(process, acts), "pay");
+}
+
+#[test]
+fn a_later_run_that_is_declined_stops_no_payment() {
+    let body =
+        "start ps -> b\nuser b who=bob -> y\nxor y -> pe [= decision = \"reject\"], part default
+        job part pays=true -> pe\nend pe";
+    let (paid, declined) =
+        ("complete b user=bob; complete-job part", "complete b user=bob decision=reject");
+    for marker in [
+        "<multiInstanceLoopCharacteristics isSequential=\"true\"><loopCardinality>4</loopCardinality></multiInstanceLoopCharacteristics>",
+        "<standardLoopCharacteristics loopMaximum=\"4\"><loopCondition>= loopCounter &lt; 4</loopCondition></standardLoopCharacteristics>",
+    ] {
+        let process =
+            format!("p\nsub p -> pay {{\n{marker}\n{body}\n}}\njob pay pays=true -> e\nend e");
+        assert_eq!(
+            after(&process, &[paid, declined, paid, declined].join("; ")),
+            "pay",
+            "{marker}"
+        );
+    }
+}
+
+const SET_OFF: &str = "throw t signal=go here -> w\nuser w who=wil -> e\nend e outcome=e
+    sub p event {\nstart ps signal=go keep -> b\nuser b who=bob -> pay\njob pay pays=true -> pe\nend pe outcome=paid\n}";
+
+#[test]
+fn a_signal_that_is_thrown_again_starts_no_second_payment() {
+    let paid = "complete b user=bob; complete-job pay";
+    let again =
+        "return w user=wil to=a; complete a user=mia; complete b user=bob; complete w user=wil";
+    says(&after(&format!("t\n{SET_OFF}"), &format!("{paid}; {again}")), PAID);
+    assert_eq!(
+        after(&format!("t\n{SET_OFF}"), &format!("{paid}; complete w user=wil")),
+        "completed e"
+    );
+}
+
+#[test]
+fn nothing_is_paid_for_a_signal_that_the_flow_has_gone_back_over() {
+    let process = format!(
+        "x\nxor x -> c [= amount > 1000], t default\nuser c who=cfo +guarded=amount -> t\n{SET_OFF}"
+    );
+    let process = format!("start s -> {process}");
+    let mut family = Family::start(&process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete b user=bob $amount=5000");
+    says(&family.state(), "the flow has gone back to before what ps has caught");
+}

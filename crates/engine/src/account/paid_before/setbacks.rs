@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{Element, ElementIndex, ElementKind, FlowIndex, Repeat, Trigger};
+use bpmn::{Element, ElementIndex, ElementKind, FlowIndex, Throw, Trigger};
 
-use crate::account::{Point, called, can_reach, interrupted, way};
+use crate::account::{Point, called, can_approve, can_reach, choices, interrupted, refusals, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::flow::route;
 use crate::instance::{DECISION, Instance, Visit};
+use crate::key::LocalId;
 use crate::{APPROVE, REJECT, is_refusal};
 
 /// True if the flow has come from a payment to its element again by a line for rework, by the way of a refusal or an
@@ -39,27 +40,51 @@ pub(super) fn lead_back(ctx: &Ctx<'_>, paid: Spot) -> bool {
     };
     let mut behind =
         since.iter().enumerate().filter(|it| !before.contains(&Point::Out(it.1.element)));
-    was_broken_off(ctx, paid)
-        || is_looped_for_refusal(ctx, payment, &since)
-        || behind.any(is_setback)
+    let mut around = way::outwards(ctx.state(), paid).skip(1);
+    around.any(|it| interrupted::event_behind(ctx, it).is_some()) || behind.any(is_setback)
 }
 
 /// True if a refusal or an error since a payment has led to before all its rounds, wherever that has happened.
 pub(super) fn begin_anew(ctx: &Ctx<'_>, paid: Spot) -> bool {
     let (payment, since) = (paid.visit(ctx.state()).element, since(ctx, paid));
+    let is_around = |visit: &Visit| {
+        way::outwards(ctx.state(), paid).any(|it| std::ptr::eq(it.visit(ctx.state()), visit))
+    };
     (0..since.len()).any(|at| {
         let chosen = lines_for_refusal(ctx, &since[at..]);
-        let later = since.iter().copied().filter(|it| it.gave > since[at].gave);
+        let later = since.iter().copied().filter(|it| it.gave > since[at].gave && !is_around(it));
         (is_error(ctx.element(since[at].element)) || !chosen.is_empty())
             && leaves_rounds(ctx, payment, chosen, &Vec::from_iter(later))
     })
 }
 
-/// A visit and the newer ones, in the order of the flow.
+/// The event on the way to a branch that has caught a throw of the process, if the flow has gone back over every such throw.
+pub(super) fn undone_throw(ctx: &Ctx<'_>, branch: LocalId) -> Option<ElementIndex> {
+    let (state, cut_at) = (ctx.state(), ctx.state().account().cut_at());
+    let mut own = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let caught = own.find(|it| {
+        it.gave < cut_at
+            && !ctx.model.is_main(it.element)
+            && refusals::catches_thrown(ctx, it.element)
+    })?;
+    let throws = |at: ElementIndex| {
+        let mut all = interrupted::throws_of(ctx.element(at)).iter();
+        all.any(|it| matches!(it, Throw::Signal { .. } | Throw::Escalation { .. }))
+    };
+    let standing = state.visits_that_stand();
+    let is_undone = choices::all(ctx).any(|it| throws(it) && state.visits(it) > 0)
+        && !standing.iter().any(|it| throws(it.1.element) && it.1.gave <= caught.gave);
+    is_undone.then_some(caught.element)
+}
+
+/// A visit and the newer ones in the order of the flow, without those of other runs.
 fn since<'c>(ctx: &'c Ctx<'_>, first: Spot) -> Vec<&'c Visit> {
     let (state, at) = (ctx.state(), first.visit(ctx.state()).gave);
-    let way = state.way().into_iter().map(|(branch, index)| Spot { branch, index }.visit(state));
-    way.filter(|it| it.gave >= at).collect()
+    let way = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
+    let newer = way.filter(|it| {
+        it.visit(state).gave >= at && !way::are_of_other_runs(state, first.branch, it.branch)
+    });
+    newer.map(|it| it.visit(state)).collect()
 }
 
 /// The lines that the next choice has taken, if the first of these visits was refused.
@@ -77,18 +102,30 @@ fn is_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
         || visit.called.last().is_some_and(|it| called::inside(ctx, *it, refuses) == Some(true))
 }
 
-/// True if a payment is in a looped activity, whose last round has ended with a refusal.
-fn is_looped_for_refusal(ctx: &Ctx<'_>, payment: ElementIndex, since: &[&Visit]) -> bool {
-    let is_looped = |it| matches!(ctx.element(it).extras().repeat, Some(Repeat::Loop { .. }));
-    let last = since.iter().rfind(|it| it.done.is_some() || !it.called.is_empty());
-    ctx.model.around(payment).any(is_looped) && last.is_some_and(|it| is_refused(ctx, it))
+/// True if the round of a looped activity that has paid has ended with a refusal.
+pub(super) fn has_ended_round(ctx: &Ctx<'_>, paid: Spot) -> bool {
+    let mut newest = since(ctx, paid).into_iter().rev();
+    newest
+        .find(|it| it.done.is_some() || !it.called.is_empty())
+        .is_some_and(|it| is_refused(ctx, it))
 }
 
-/// An escalation is how a sub-process itself asks for its next round.
-fn was_broken_off(ctx: &Ctx<'_>, spot: Spot) -> bool {
-    let around = way::outwards(ctx.state(), spot).skip(1);
-    let mut events = around.filter_map(|it| interrupted::event_behind(ctx, it));
-    events.any(|it| catches(ctx.element(it), |it| !matches!(it, Trigger::Escalation(_))))
+/// True if the lines lead from a task that pays back to it for a word, and not for a plain yes.
+pub(super) fn is_word_for_one(ctx: &Ctx<'_>, task: ElementIndex, word: &str) -> bool {
+    let definition = ctx.model.definition();
+    let target = |it: &FlowIndex| definition.flow(*it).target;
+    ctx.element(task).outgoing.iter().map(target).chain([task]).any(|at| {
+        let lines = lines_for(ctx, at, word);
+        !lines.is_empty()
+            && lines != lines_for(ctx, at, APPROVE)
+            && lines.iter().all(|it| !can_approve(definition, Point::In(target(it)), Some(task)))
+    })
+}
+
+fn lines_for(ctx: &Ctx<'_>, at: ElementIndex, word: &str) -> Vec<FlowIndex> {
+    let said = Variables::from([(DECISION.into(), word.into())]);
+    let choice = route::choose(ctx, Instance::ROOT_BRANCH, at, &said).ok().flatten();
+    choice.map_or(Vec::new(), |it| it.flows)
 }
 
 /// True if one of the `later` visits is on the first way to a payment, and no ordinary round leads there from the payment.
@@ -100,15 +137,10 @@ fn leaves_rounds(
     later: &[&Visit],
 ) -> bool {
     let definition = ctx.model.definition();
-    let lines_for = |at, word: &str| {
-        let said = Variables::from([(DECISION.into(), word.into())]);
-        let choice = route::choose(ctx, Instance::ROOT_BRANCH, at, &said).ok().flatten();
-        choice.map_or(Vec::new(), |it| it.flows)
-    };
     let mut closed = chosen.to_vec();
     for at in ctx.model.choosing_by(DECISION) {
-        let ordinary = lines_for(at, APPROVE);
-        closed.extend(lines_for(at, REJECT).into_iter().filter(|it| !ordinary.contains(it)));
+        let ordinary = lines_for(ctx, at, APPROVE);
+        closed.extend(lines_for(ctx, at, REJECT).into_iter().filter(|it| !ordinary.contains(it)));
     }
     let is_open = |from: Point, to: Point| {
         let mut lines = closed.iter().map(|it| definition.flow(*it));
@@ -132,10 +164,7 @@ fn leaves_rounds(
     })
 }
 
-fn catches(event: &Element, is_wanted: impl Fn(&Trigger) -> bool) -> bool {
-    matches!(&event.kind, ElementKind::BoundaryEvent { catch, .. } if catch.triggers.iter().any(is_wanted))
-}
-
 fn is_error(event: &Element) -> bool {
-    catches(event, |it| matches!(it, Trigger::Error(_)))
+    matches!(&event.kind, ElementKind::BoundaryEvent { catch, .. }
+        if catch.triggers.iter().any(|it| matches!(it, Trigger::Error(_))))
 }

@@ -29,6 +29,8 @@ pub(super) struct People {
     stand_ins: BTreeSet<(ElementIndex, String)>,
     /// The last visit of each node where people have had a say that does not stand, and when it was lost.
     lost_says: BTreeMap<ElementIndex, (u32, u64)>,
+    /// The revision of the last vote at each node that was no refusal or return, and whose visit was undone.
+    lost_approvals: BTreeMap<ElementIndex, u64>,
     /// The nodes in whose tasks anything but a yes has ever been said.
     objections: BTreeSet<ElementIndex>,
     /// The last move of an administrator, if it led to a node that was not on the way.
@@ -80,6 +82,9 @@ impl People {
         self.stand_ins = stand_ins.filter_map(|(at, it)| Some((new.element(at)?, it))).collect();
         let says = self.lost_says.iter();
         self.lost_says = says.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
+        let approvals = self.lost_approvals.iter();
+        self.lost_approvals =
+            approvals.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
         self.objections = self.objections.iter().filter_map(|it| new.element(*it)).collect();
         self.detour = self.detour.and_then(|it| {
             Some(Detour { from: new.element(it.from)?, to: new.element(it.to)?, ..it })
@@ -97,6 +102,10 @@ impl Instance {
     /// The same for all nodes.
     pub(crate) fn lost_says(&self) -> impl Iterator<Item = (ElementIndex, (u32, u64))> {
         self.people().into_iter().flat_map(|it| &it.lost_says).map(|(node, it)| (*node, *it))
+    }
+
+    pub(crate) fn lost_approvals(&self) -> impl Iterator<Item = (ElementIndex, u64)> {
+        self.people().into_iter().flat_map(|it| &it.lost_approvals).map(|(node, it)| (*node, *it))
     }
 
     /// False if nobody has ever said anything but yes in a task of a node.
@@ -152,7 +161,11 @@ impl Instance {
                     .iter()
                     .any(|undone| (undone.element, undone.visit) == (it.element, it.number))
         });
-        let lost = Vec::from_iter(lost.map(|it| (it.element, (it.number, self.revision))));
+        let lost = Vec::from_iter(lost);
+        let votes = lost.iter().flat_map(|it| &it.decided);
+        let approvals = votes.filter(|it| !it.decision.as_deref().is_some_and(crate::is_refusal));
+        let approvals = Vec::from_iter(approvals.map(|it| (it.element, it.revision)));
+        let lost = Vec::from_iter(lost.iter().map(|it| (it.element, (it.number, self.revision))));
         let undone = self
             .activities()
             .having(Measure::Tasks)
@@ -164,6 +177,7 @@ impl Instance {
         let retracted = undone.map(|it| *it.0).collect();
         let people = &mut self.account.seldom().people;
         people.lost_says.extend(lost);
+        people.lost_approvals.extend(approvals);
         people.retracted = retracted;
     }
 
