@@ -346,16 +346,18 @@ fn reworked(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
     })
 }
 
-/// The nodes behind an undone say that a payment waits for too, if the first walk has set it off by an event. The
-/// second may take another way: to the guard of a new value, or to whoever a refusal leads to.
+/// The nodes of a second walk that a payment waits for too, if the first has set it off by an event. The second may take
+/// another way: to the guard of a new value, or to whoever a refusal leads to.
 fn second_walk(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<ElementIndex> {
     let state = ctx.state();
-    if state.lost_says().next().is_none() || !calls::leads_to_payment(ctx, work) {
+    if !has_gone_back(state) || !calls::leads_to_payment(ctx, work) {
         return Vec::new();
     }
     let mut way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
     let Some(event) = way.find(|it| is_set_off_by_flow(ctx, it.element)) else { return Vec::new() };
     let undone = state.lost_says().filter(|it| it.1.1 > event.gave).map(|it| Point::In(it.0));
+    // The flow may have gone back over nothing but a choice.
+    let again = tokens(state).into_iter().filter(|_| state.account().cut_at() > event.gave);
     let changed = rests::changed(state, branch, event.gave, 0);
     let is_refused = state
         .visits_that_stand()
@@ -367,8 +369,12 @@ fn second_walk(ctx: &Ctx<'_>, branch: LocalId, work: ElementIndex) -> Vec<Elemen
             && (is_refused
                 || changed.iter().any(|it| choices::concerns(ctx, *node, &it.name, false)))
     };
-    let behind = can_reach(ctx.model.definition(), undone, None);
+    let behind = can_reach(ctx.model.definition(), undone.chain(again.map(|it| it.1)), None);
     behind.into_iter().map(Point::element).filter(is_awaited).collect()
+}
+
+fn has_gone_back(state: &Instance) -> bool {
+    state.account().cut_at() > 0 || state.lost_says().next().is_some()
 }
 
 /// True for an event that another part of the flow can cause.
@@ -446,7 +452,7 @@ pub(super) fn may_hold_up(ctx: &Ctx<'_>) -> bool {
             || !about_to_refuse(ctx, Instance::ROOT_BRANCH).is_empty()
     };
     asked_again(ctx).next().is_some()
-        || ctx.state().lost_says().next().is_some()
+        || has_gone_back(ctx.state())
         || reworked(ctx).next().is_some()
         || !ctx.state().kept().is_empty()
         || (ctx.state().account().may_have_refusal() && has_refusal())

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::recount::Retry;
-use super::{Entry, called, calls, choices, pays, rests, waivers, way};
+use super::{Entry, Point, called, calls, can_reach, choices, pays, rests, waivers, way};
 use crate::approval::valid_decisions;
 use crate::back::{Held, Spot, effects};
 use crate::ctx::Ctx;
@@ -38,7 +38,9 @@ pub(super) fn before_payment(
     let (repeated, since) = repeated(ctx, branch);
     let reason = match list([dropped_with_calls(ctx), repeated, of_callers(ctx)].concat()) {
         Some(nodes) => {
-            format!("{nodes} may have paid before the flow went back, and nothing has undone that")
+            format!(
+                "{nodes} may have paid before the flow went back or broke it off, and nothing has undone that"
+            )
         }
         None => {
             let event = &ctx.element(setbacks::undone_throw(ctx, branch)?).id;
@@ -109,13 +111,25 @@ pub(super) fn skipped_refund(ctx: &Ctx<'_>, before: &Instance, branch: LocalId) 
         _ => None,
     };
     let visit = before.branches_around(branch).filter_map(undoes).last()?;
-    let is_inside = |it: &ElementIndex| ctx.model.around(*it).any(|it| it == visit.0);
-    choices::all(ctx).filter(is_inside).find(|it| calls::leads_to_payment(ctx, *it))?;
     let id = before.effects().get(visit)?.read_at;
-    Some(Waived { kind: DebtKind::Payment, element: visit.0, id })
+    has_payment(ctx, visit.0).then_some(Waived { kind: DebtKind::Payment, element: visit.0, id })
 }
 
-/// What an administrator can do about one. A skip comes last.
+/// True for a task whose person pays or refunds. Nobody else knows that the money has moved.
+pub(crate) fn moves_money(ctx: &Ctx<'_>, task: ElementIndex) -> bool {
+    let is_undone_by_it =
+        |it: &ElementIndex| ctx.element(*it).extras().compensated_by == Some(task);
+    pays(ctx.element(task))
+        || (ctx.element(task).extras().is_for_compensation
+            && choices::all(ctx).filter(is_undone_by_it).any(|it| has_payment(ctx, it)))
+}
+
+fn has_payment(ctx: &Ctx<'_>, activity: ElementIndex) -> bool {
+    let is_inside = |it: &ElementIndex| ctx.model.around(*it).any(|it| it == activity);
+    choices::all(ctx).filter(is_inside).any(|it| calls::leads_to_payment(ctx, it))
+}
+
+/// What an administrator can do about a debt. A skip comes last.
 pub(super) fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
     let (definition, source) = (ctx.model.definition(), ctx.element(debt.element));
     let refund = "if a refund is under way, resolve this incident after it";
@@ -181,9 +195,10 @@ fn forgotten(ctx: &Ctx<'_>, holds: &valid_decisions::Held) -> Vec<String> {
     lost.map(|it| ctx.element(it.0).id.clone()).collect()
 }
 
-/// The nodes whose payments lines have gone back over before a branch pays, with the revision of the newest.
+/// The nodes whose payments lines have gone back over or left before a branch pays, with the revision of the newest.
 fn repeated(ctx: &Ctx<'_>, branch: LocalId) -> (Vec<String>, u64) {
     let all = again(ctx, branch).into_iter().chain(begun_anew(ctx, Some(branch)));
+    let all = all.chain(broken_off(ctx, branch));
     all.fold((Vec::new(), 0), |all, it| ([all.0, it.0].concat(), all.1.max(it.1)))
 }
 
@@ -210,13 +225,29 @@ fn again(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
             setbacks::lead_back(ctx, last) || setbacks::undone_throw(ctx, last.branch).is_some()
         }
     };
-    let has_no_answer = |visit: &Visit| {
-        let record = state.effects().get((visit.element, visit.number));
-        record.is_some_and(|it| matches!(it.state, EffectState::Lost(_)))
-    };
-    let visits = earlier.iter().map(|it| it.visit(state));
-    let paid = visits.filter(|it| has_failed || has_no_answer(it)).flat_map(|it| paid_at(ctx, it));
+    let paid = earlier.iter().filter(|_| has_failed).flat_map(|it| paid_at(ctx, it.visit(state)));
     Some((Vec::from_iter(paid), last.visit(state).gave)).filter(|it| !it.0.is_empty())
+}
+
+/// The same for the payments before a branch that an event has broken off without an answer.
+fn broken_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
+    let state = ctx.state();
+    let is_lost = |it: &Arc<EffectRecord>| matches!(it.state, EffectState::Lost(_));
+    let records = state.effects().records();
+    let Some(here) = state.branch(branch).path.last().filter(|_| records.values().any(is_lost))
+    else {
+        return Vec::new();
+    };
+    // No line leads to an event sub-process.
+    let follows_all =
+        ctx.model.around(here.element).any(|it| ctx.model.start_of_event_sub_process(it).is_some());
+    let visits = way_for(ctx, Some(branch)).into_iter().map(|it| it.visit(state)).filter(|it| {
+        let behind =
+            || can_reach(ctx.model.definition(), ctx.model.around(it.element).map(Point::In), None);
+        records.get(&(it.element, it.number)).is_some_and(is_lost)
+            && (follows_all || behind().contains(&Point::In(here.element)))
+    });
+    visits.map(|it| (paid_at(ctx, it), it.gave)).filter(|it| !it.0.is_empty()).collect()
 }
 
 /// The same for the last payment of each element, if a setback has led to before all its rounds.

@@ -69,8 +69,8 @@ pub(super) fn apply(
     if is_lost { named_people::without(desk, rules, named, (at, &own)) } else { Ok(named) }
 }
 
-/// True if `skip` may not speak for her: an approval needs a signature, the values are not hers, or her superior has
-/// refused in her place.
+/// True if `skip` may not speak for her: an approval needs a signature or moves money, the values are not hers, or her
+/// superior has refused in her place.
 fn needs_superior(desk: &Desk<'_, '_>, rules: &Approval, named: &Named, initiator: &str) -> bool {
     let has_refused = |person: &String| {
         let mut said = desk.ctx.state().decisions().iter();
@@ -79,6 +79,7 @@ fn needs_superior(desk: &Desk<'_, '_>, rules: &Approval, named: &Named, initiato
             && named.units.iter().all(|it| it.person() != Some(person))
     };
     desk.needs_signature()
+        || desk.moves_money()
         || her_values::has_others(desk.ctx, desk.branch, desk.element)
         || (desk.ctx.state().visits(desk.element) > 1
             && leaders::instead_of(desk, rules, initiator).users.iter().any(has_refused))

@@ -124,7 +124,11 @@ struct Desk<'c, 'a> {
 impl Desk<'_, '_> {
     /// True if no rule may approve in the place of a person.
     fn needs_person(&self) -> bool {
-        self.needs_signature() || self.must_open()
+        self.needs_signature() || self.moves_money() || self.must_open()
+    }
+
+    fn moves_money(&self) -> bool {
+        crate::account::paid_before::moves_money(self.ctx, self.element)
     }
 
     /// True if the engine has undone a refusal at the node by itself, its person has not answered since, and no

@@ -42,6 +42,9 @@ pub(super) fn fill(
             OnEmpty::Pass if desk.needs_signature() => {
                 "onEmpty does not approve where a signature is needed".clone_into(&mut why);
             }
+            OnEmpty::Pass if desk.moves_money() => {
+                "onEmpty does not say that the money has moved".clone_into(&mut why);
+            }
             OnEmpty::Pass if desk.has_lost_refusal() => {
                 "onEmpty does not approve what somebody has refused there".clone_into(&mut why);
             }

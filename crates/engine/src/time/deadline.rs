@@ -4,7 +4,7 @@
 use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
 use crate::account::weight::{self, Weight};
-use crate::account::{objections, rests, words};
+use crate::account::{objections, paid_before, rests, words};
 use crate::approval::{lost_refusals, vote};
 use crate::ctx::{Automatism, Ctx};
 use crate::data::evaluate::name;
@@ -209,6 +209,8 @@ fn who_must_decide(
     let is_gone = |item| Opening::of(element, task, item).is_forsaken(ctx);
     if words::signs_approvals(rules) {
         Some("an approval needs a signature")
+    } else if paid_before::moves_money(ctx, element) {
+        Some("only a person can say that the money has moved")
     } else if returns || lost_refusals::has_one(ctx, id) {
         Some(UNANSWERED)
     } else if lost_refusals::may_have_forgotten_one(ctx, id) {

@@ -1,5 +1,7 @@
 //! A refusal or an error that leads back over a payment stops the next one, however the process is drawn.
 
+use engine::Measure;
+
 use crate::computed_values::computes;
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
@@ -162,4 +164,75 @@ fn nothing_is_paid_for_a_signal_that_the_flow_has_gone_back_over() {
     family.members[0].may_stop = true;
     family.caller("complete b user=bob $amount=5000");
     says(&family.state(), "the flow has gone back to before what ps has caught");
+}
+
+/// A signal lets the payment go, and only a large amount meets the CFO, who leads to this.
+fn signalled(behind_cfo: &str) -> Family {
+    let process = format!(
+        "start s -> f\nand f -> x, g\nxor x -> c [= amount > 1000], t default
+        user c who=cfo +guarded=amount -> {behind_cfo}\nthrow t signal=go here -> m\nxor m -> j
+        catch g signal=go -> b\nuser b who=bob -> pay\njob pay pays=true -> j\nand j -> e\nend e"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete b user=bob $amount=5000");
+    family
+}
+
+#[test]
+fn a_payment_behind_a_signal_waits_for_the_guard_of_the_second_walk() {
+    let mut family = signalled("t");
+    assert_eq!(family.members[0].instance.activities().sum(Measure::Jobs), 0);
+    family.caller("complete c user=cfo; complete-job pay");
+    assert_eq!(family.state(), "completed e");
+}
+
+#[test]
+fn a_payment_stops_if_the_second_walk_does_not_throw_its_signal() {
+    let mut family = signalled("m");
+    family.caller("complete c user=cfo");
+    says(&family.state(), "the flow has gone back to before what g has caught");
+}
+
+#[test]
+fn nobody_pays_instead_of_a_worker_who_has_not_answered() {
+    let hand = "user hand who=tom pays=true";
+    let inside = "p\nsub p -> e {\nstart ps -> pay\njob pay pays=true -> pe\nend pe\n}";
+    for process in [
+        format!(
+            "pay\njob pay pays=true -> e\nboundary t on=pay duration=PT1H -> hand\n{hand} -> e\nend e"
+        ),
+        format!("{inside}\nboundary t on=p duration=PT1H -> hand\n{hand} -> e\nend e"),
+        format!(
+            "pay\njob pay pays=true -> e\nend e outcome=e
+            sub p event {{\nstart ps duration=PT1H -> hand\n{hand} -> pe\nend pe outcome=pe\n}}"
+        ),
+    ] {
+        says(&after(&process, "activate pay lease=7200000; wait 3600000"), PAID);
+        assert!(after(&process, "wait 3600000").ends_with("hand"), "{process}");
+    }
+    let declined = format!(
+        "pay\njob pay pays=true -> e\nboundary t on=pay error=E -> hand\n{hand} -> e\nend e"
+    );
+    assert_eq!(after(&declined, "activate pay; error pay"), "hand");
+}
+
+#[test]
+fn no_rule_says_that_a_person_has_paid_or_refunded() {
+    let stops = |process: &str, acts: &str| {
+        let mut family = approved(process, IDLE);
+        family.caller(acts);
+        let incidents = family.members[0].instance.incidents();
+        incidents.values().any(|it| it.message.contains("the money has moved"))
+    };
+    let cashier = |rules: &str| format!("pay\nuser pay {rules} pays=true -> e\nend e");
+    assert!(stops(&cashier("who=tom deadline=PT1H/pass"), "wait 3600000"));
+    assert!(stops(&cashier("who.groups=nobody +onEmpty=pass"), "wait 0"));
+    assert_eq!(after(&cashier("who=mia +dedupe=all"), "wait 0"), "pay");
+    let refund = "pay\njob pay pays=true -> b\nboundary u on=pay compensate=refund
+        user refund who=tom undoes deadline=PT1H/pass\nuser b who=bob -> e\nend e";
+    let acts = "complete-job pay; return b user=bob to=a; wait 3600000";
+    assert!(stops(refund, acts));
+    let mail = refund.replace(" pays=true", "");
+    assert_eq!(after(&mail, acts), "a");
 }

@@ -62,18 +62,24 @@ pub(super) fn begin_anew(ctx: &Ctx<'_>, paid: Spot) -> bool {
 pub(super) fn undone_throw(ctx: &Ctx<'_>, branch: LocalId) -> Option<ElementIndex> {
     let (state, cut_at) = (ctx.state(), ctx.state().account().cut_at());
     let mut own = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let waits_in_flow = |event: ElementIndex| {
+        matches!(&ctx.element(event).kind, ElementKind::CatchEvent(catch)
+            if catch.triggers.iter().any(|it| matches!(it, Trigger::Signal { .. })))
+    };
     let caught = own.find(|it| {
         it.gave < cut_at
-            && !ctx.model.is_main(it.element)
-            && refusals::catches_thrown(ctx, it.element)
+            && (waits_in_flow(it.element)
+                || (!ctx.model.is_main(it.element) && refusals::catches_thrown(ctx, it.element)))
     })?;
+    // Such an event catches only once, so a later throw speaks for the same branch.
+    let until = if waits_in_flow(caught.element) { u64::MAX } else { caught.gave };
     let throws = |at: ElementIndex| {
         let mut all = interrupted::throws_of(ctx.element(at)).iter();
         all.any(|it| matches!(it, Throw::Signal { .. } | Throw::Escalation { .. }))
     };
     let standing = state.visits_that_stand();
     let is_undone = choices::all(ctx).any(|it| throws(it) && state.visits(it) > 0)
-        && !standing.iter().any(|it| throws(it.1.element) && it.1.gave <= caught.gave);
+        && !standing.iter().any(|it| throws(it.1.element) && it.1.gave <= until);
     is_undone.then_some(caught.element)
 }
 
