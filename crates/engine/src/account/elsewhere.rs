@@ -378,7 +378,7 @@ fn has_gone_back(state: &Instance) -> bool {
 }
 
 /// True for an event that another part of the flow can cause.
-fn is_set_off_by_flow(ctx: &Ctx<'_>, event: ElementIndex) -> bool {
+pub(super) fn is_set_off_by_flow(ctx: &Ctx<'_>, event: ElementIndex) -> bool {
     let triggers = crate::flow::signal::triggers(&ctx.element(event).kind);
     triggers.iter().any(|it| !matches!(it, Trigger::Timer(_) | Trigger::Link { .. }))
 }

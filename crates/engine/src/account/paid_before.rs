@@ -9,7 +9,10 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::recount::Retry;
-use super::{Entry, Point, called, calls, can_reach, choices, pays, rests, waivers, way};
+use super::{
+    Entry, Point, called, calls, can_reach, choices, elsewhere, interrupted, pays, rests, waivers,
+    way,
+};
 use crate::approval::valid_decisions;
 use crate::back::{Held, Spot, effects};
 use crate::ctx::Ctx;
@@ -117,11 +120,22 @@ pub(super) fn skipped_refund(ctx: &Ctx<'_>, before: &Instance, branch: LocalId) 
 
 /// True for a task whose person pays or refunds. Nobody else knows that the money has moved.
 pub(crate) fn moves_money(ctx: &Ctx<'_>, task: ElementIndex) -> bool {
-    let is_undone_by_it =
-        |it: &ElementIndex| ctx.element(*it).extras().compensated_by == Some(task);
-    pays(ctx.element(task))
-        || (ctx.element(task).extras().is_for_compensation
-            && choices::all(ctx).filter(is_undone_by_it).any(|it| has_payment(ctx, it)))
+    pays(ctx.element(task)) || may_refund(ctx, task)
+}
+
+/// True for a step of the handler of a payment, unless another step there has `pays`.
+fn may_refund(ctx: &Ctx<'_>, step: ElementIndex) -> bool {
+    let handler = ctx.model.around(step).find(|it| ctx.element(*it).extras().is_for_compensation);
+    let is_other_step = |it: &ElementIndex| {
+        ctx.model.around(step).all(|own| own != *it)
+            && handler.is_none_or(|handler| ctx.model.around(*it).any(|it| it == handler))
+    };
+    let undoes_payment = match handler {
+        Some(_) => choices::all(ctx)
+            .any(|it| ctx.element(it).extras().compensated_by == handler && has_payment(ctx, it)),
+        None => calls::in_caller(ctx, |it, call| may_refund(it, call.element)) == Some(true),
+    };
+    undoes_payment && !choices::all(ctx).filter(is_other_step).any(|it| pays(ctx.element(it)))
 }
 
 fn has_payment(ctx: &Ctx<'_>, activity: ElementIndex) -> bool {
@@ -229,25 +243,54 @@ fn again(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
     Some((Vec::from_iter(paid), last.visit(state).gave)).filter(|it| !it.0.is_empty())
 }
 
-/// The same for the payments before a branch that an event has broken off without an answer.
+/// The same for the payments before a branch that were broken off.
 fn broken_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
     let state = ctx.state();
-    let is_lost = |it: &Arc<EffectRecord>| matches!(it.state, EffectState::Lost(_));
-    let records = state.effects().records();
-    let Some(here) = state.branch(branch).path.last().filter(|_| records.values().any(is_lost))
-    else {
-        return Vec::new();
+    let Some(here) = state.branch(branch).path.last() else { return Vec::new() };
+    let is_before = |visit: &Visit| {
+        let mut own = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+        let from = ctx.model.around(visit.element).map(Point::In);
+        // No line leads to an event sub-process, nor from a signal to where it is caught.
+        ctx.model.around(here.element).any(|it| ctx.model.start_of_event_sub_process(it).is_some())
+            || own.any(|it| it.gave > visit.gave && elsewhere::is_set_off_by_flow(ctx, it.element))
+            || can_reach(ctx.model.definition(), from, None).contains(&Point::In(here.element))
     };
-    // No line leads to an event sub-process.
-    let follows_all =
-        ctx.model.around(here.element).any(|it| ctx.model.start_of_event_sub_process(it).is_some());
-    let visits = way_for(ctx, Some(branch)).into_iter().map(|it| it.visit(state)).filter(|it| {
-        let behind =
-            || can_reach(ctx.model.definition(), ctx.model.around(it.element).map(Point::In), None);
-        records.get(&(it.element, it.number)).is_some_and(is_lost)
-            && (follows_all || behind().contains(&Point::In(here.element)))
-    });
-    visits.map(|it| (paid_at(ctx, it), it.gave)).filter(|it| !it.0.is_empty()).collect()
+    let others =
+        way_for(ctx, Some(branch)).into_iter().filter(|it| !std::ptr::eq(it.visit(state), here));
+    let found = others.filter_map(|it| unsettled(ctx, it).filter(|_| is_before(it.visit(state))));
+    found.collect()
+}
+
+/// What may have been paid at a visit whose work, task or refund was not finished, also in a call. An administrator who
+/// has let a payment follow since has settled that.
+fn unsettled(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let record = state.effects().get((visit.element, visit.number));
+    let all = |there: &Ctx<'_>| {
+        let found = way_for(there, None).into_iter().filter_map(|it| unsettled(there, it));
+        Vec::from_iter(found.flat_map(|it| it.0))
+    };
+    let (nodes, since) = match record {
+        Some(it) if matches!(it.state, EffectState::Open | EffectState::Done) => {
+            let calls = children(it).iter().filter_map(|it| called::inside(ctx, *it, all));
+            (calls.flatten().collect(), it.revision)
+        }
+        Some(it) => (paid_at(ctx, visit), it.revision),
+        None => {
+            interrupted::event_behind(ctx, spot).filter(|_| visit.done.is_none())?;
+            let holds = valid_decisions::held(ctx.model, state);
+            let votes = of_people(ctx).filter(|it| {
+                it.element == visit.element
+                    && it.revision <= visit.gave
+                    && !holds.contains_key(&it.revision)
+                    && it.undone.as_ref().is_none_or(|it| it.revision >= visit.gave)
+            });
+            (votes.map(|it| id(ctx, it)).collect(), 0)
+        }
+    };
+    let since = visit.gave.max(since);
+    (!nodes.is_empty() && state.account().waived_at(DebtKind::Payment, ID) <= Some(since))
+        .then_some((nodes, since))
 }
 
 /// The same for the last payment of each element, if a setback has led to before all its rounds.

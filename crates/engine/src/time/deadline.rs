@@ -172,7 +172,9 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     let passes = word.is_none_or(|it| weight::of(ctx, element, it) < Weight::Asks);
     let was_refused = passes && objections::needs_person(ctx, element);
     let why = who_must_decide(ctx, task, rules, speaks_for).or(was_refused.then_some(UNANSWERED));
-    let why = why.or(had_no_time).map(str::to_owned);
+    let is_unpaid = (passes && paid_before::moves_money(ctx, element))
+        .then_some("only a person can say that the money has moved");
+    let why = why.or(is_unpaid).or(had_no_time).map(str::to_owned);
     if let Some(why) = why.or_else(objection) {
         let why = format!("its deadline approves it, and {why}");
         return trouble(ctx, task, IncidentCode::NoParticipant, &why);
@@ -209,8 +211,6 @@ fn who_must_decide(
     let is_gone = |item| Opening::of(element, task, item).is_forsaken(ctx);
     if words::signs_approvals(rules) {
         Some("an approval needs a signature")
-    } else if paid_before::moves_money(ctx, element) {
-        Some("only a person can say that the money has moved")
     } else if returns || lost_refusals::has_one(ctx, id) {
         Some(UNANSWERED)
     } else if lost_refusals::may_have_forgotten_one(ctx, id) {

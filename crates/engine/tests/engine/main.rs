@@ -20,6 +20,7 @@ mod listened_copies;
 mod listened_results;
 mod standing_orders;
 mod setbacks;
+mod broken_off_payments;
 mod begun_anew;
 mod tied_branches;
 mod dropped_nodes;

@@ -7,19 +7,19 @@ use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
 
-const PAID: &str = "may have paid before the flow went back";
+pub(crate) const PAID: &str = "may have paid before the flow went back";
 const CHANGED: &str = "amount has changed since pay paid";
 const REVIEW: &str = "user b who=bob -> y\nxor y -> a [= decision = \"reject\"], e default\nend e";
 const AGAIN: &str = "complete b user=bob decision=reject; complete a user=mia";
 
 /// Where a request is after Mia's approval and these commands.
-fn after(rest: &str, commands: &str) -> String {
+pub(crate) fn after(rest: &str, commands: &str) -> String {
     let mut family = approved(rest, IDLE);
     family.caller(commands);
     family.state()
 }
 
-fn approved(rest: &str, called: &str) -> Family {
+pub(crate) fn approved(rest: &str, called: &str) -> Family {
     let mut family =
         Family::start(&format!("start s -> a\nuser a who=mia +guarded=amount -> {rest}"), called);
     family.members[0].may_stop = true;
@@ -163,15 +163,19 @@ fn nothing_is_paid_for_a_signal_that_the_flow_has_gone_back_over() {
     let mut family = Family::start(&process, IDLE);
     family.members[0].may_stop = true;
     family.caller("complete b user=bob $amount=5000");
+    assert_eq!(family.members[0].instance.activities().sum(Measure::Jobs), 0);
+    family.caller("complete c user=cfo");
     says(&family.state(), "the flow has gone back to before what ps has caught");
 }
 
-/// A signal lets the payment go, and only a large amount meets the CFO, who leads to this.
-fn signalled(behind_cfo: &str) -> Family {
+const SIGNAL: &str = "throw t signal=go here -> m\ncatch g signal=go -> b";
+
+/// `t` lets the payment go on from `g`, and only a large amount meets the CFO, who leads to this.
+fn released(by: &str, behind_cfo: &str) -> Family {
     let process = format!(
         "start s -> f\nand f -> x, g\nxor x -> c [= amount > 1000], t default
-        user c who=cfo +guarded=amount -> {behind_cfo}\nthrow t signal=go here -> m\nxor m -> j
-        catch g signal=go -> b\nuser b who=bob -> pay\njob pay pays=true -> j\nand j -> e\nend e"
+        user c who=cfo +guarded=amount -> {behind_cfo}\n{by}\nxor m -> j
+        user b who=bob -> pay\njob pay pays=true -> j\nand j -> e\nend e"
     );
     let mut family = Family::start(&process, IDLE);
     family.members[0].may_stop = true;
@@ -181,58 +185,92 @@ fn signalled(behind_cfo: &str) -> Family {
 
 #[test]
 fn a_payment_behind_a_signal_waits_for_the_guard_of_the_second_walk() {
-    let mut family = signalled("t");
+    let mut family = released(SIGNAL, "t");
     assert_eq!(family.members[0].instance.activities().sum(Measure::Jobs), 0);
     family.caller("complete c user=cfo; complete-job pay");
     assert_eq!(family.state(), "completed e");
 }
 
 #[test]
-fn a_payment_stops_if_the_second_walk_does_not_throw_its_signal() {
-    let mut family = signalled("m");
-    family.caller("complete c user=cfo");
-    says(&family.state(), "the flow has gone back to before what g has caught");
-}
-
-#[test]
-fn nobody_pays_instead_of_a_worker_who_has_not_answered() {
-    let hand = "user hand who=tom pays=true";
-    let inside = "p\nsub p -> e {\nstart ps -> pay\njob pay pays=true -> pe\nend pe\n}";
-    for process in [
-        format!(
-            "pay\njob pay pays=true -> e\nboundary t on=pay duration=PT1H -> hand\n{hand} -> e\nend e"
-        ),
-        format!("{inside}\nboundary t on=p duration=PT1H -> hand\n{hand} -> e\nend e"),
-        format!(
-            "pay\njob pay pays=true -> e\nend e outcome=e
-            sub p event {{\nstart ps duration=PT1H -> hand\n{hand} -> pe\nend pe outcome=pe\n}}"
-        ),
-    ] {
-        says(&after(&process, "activate pay lease=7200000; wait 3600000"), PAID);
-        assert!(after(&process, "wait 3600000").ends_with("hand"), "{process}");
+fn a_payment_stops_if_the_second_walk_does_not_release_it() {
+    let script = computes("t", "released", "true");
+    let flag = format!("{script}\nflow t -> m\ncatch g condition==~released~=~true -> b");
+    for (by, behind_cfo) in [(SIGNAL, "m"), (SIGNAL, "n\nthrow n signal=other -> m"), (&flag, "m")]
+    {
+        let mut family = released(by, behind_cfo);
+        family.caller("complete c user=cfo");
+        says(&family.state(), "the flow has gone back to before what g has caught");
     }
-    let declined = format!(
-        "pay\njob pay pays=true -> e\nboundary t on=pay error=E -> hand\n{hand} -> e\nend e"
-    );
-    assert_eq!(after(&declined, "activate pay; error pay"), "hand");
+    let mut family = released(&flag, "t");
+    family.caller("complete c user=cfo; complete-job pay");
+    assert_eq!(family.state(), "completed e");
 }
 
 #[test]
-fn no_rule_says_that_a_person_has_paid_or_refunded() {
-    let stops = |process: &str, acts: &str| {
-        let mut family = approved(process, IDLE);
-        family.caller(acts);
-        let incidents = family.members[0].instance.incidents();
-        incidents.values().any(|it| it.message.contains("the money has moved"))
+fn a_signal_from_outside_holds_when_another_throw_is_undone() {
+    let process = "g\ncatch g signal=budget -> b\nuser b who=bob -> c\nuser c who=cfo -> x
+        xor x -> t [= decision = \"reject\"], pay default\nthrow t signal=refused -> b rework
+        job pay pays=true -> e\nend e";
+    let round = "complete b user=bob; complete c user=cfo";
+    assert_eq!(after(process, &format!("signal budget; {round} decision=reject; {round}")), "pay");
+}
+
+const PAY: &str = "pay\njob pay pays=true";
+
+#[test]
+fn a_refusal_leads_back_by_any_event() {
+    for (kind, event) in [("", "escalation=X"), ("", "signal=X"), ("transaction", "cancel")] {
+        let process = format!(
+            "{PAY} -> p\nsub p {kind} -> e {{\nstart ps -> b\nuser b who=bob -> x
+            xor x -> pr [= decision = \"reject\"], pe default\nend pr {event}\nend pe\n}}
+            boundary t on=p {event} -> a\nend e"
+        );
+        let process = process.replace("end pr signal=X", "end pr signal=X here");
+        says(&after(&process, &format!("complete-job pay; {AGAIN}")), PAID);
+    }
+    let caller = format!("{PAY} -> c\nCALL\nflow c -> e\nboundary t on=c escalation=X -> a\nend e");
+    let called =
+        "start s -> b\nuser b who=bob -> x\nxor x -> no [= decision = \"reject\"], e default
+        end no escalation=X outcome=no\nend e outcome=e";
+    let mut family = approved(&caller, called);
+    family.caller("complete-job pay");
+    family.child("complete b user=bob decision=reject");
+    family.caller("complete a user=mia");
+    says(&family.state(), PAID);
+}
+
+#[test]
+fn a_refusal_leads_back_by_a_later_choice_only_if_that_reads_it() {
+    let process = |condition: &str| {
+        format!(
+            "{PAY} -> b\nuser b who=bob -> x\nxor x -> k [= decision = \"reject\"], y default
+            {}\nflow k -> y\nxor y -> a [= {condition}], e default\nend e",
+            computes("k", "bad", "true")
+        )
     };
-    let cashier = |rules: &str| format!("pay\nuser pay {rules} pays=true -> e\nend e");
-    assert!(stops(&cashier("who=tom deadline=PT1H/pass"), "wait 3600000"));
-    assert!(stops(&cashier("who.groups=nobody +onEmpty=pass"), "wait 0"));
-    assert_eq!(after(&cashier("who=mia +dedupe=all"), "wait 0"), "pay");
-    let refund = "pay\njob pay pays=true -> b\nboundary u on=pay compensate=refund
-        user refund who=tom undoes deadline=PT1H/pass\nuser b who=bob -> e\nend e";
-    let acts = "complete-job pay; return b user=bob to=a; wait 3600000";
-    assert!(stops(refund, acts));
-    let mail = refund.replace(" pays=true", "");
-    assert_eq!(after(&mail, acts), "a");
+    let acts = format!("complete-job pay $more=true; {AGAIN}");
+    says(&after(&process("bad = true"), &acts), PAID);
+    says(&after(&process("decisions.b = \"reject\""), &acts), PAID);
+    assert_eq!(after(&process("more"), &acts), "pay");
+}
+
+#[test]
+fn an_error_that_is_caught_further_in_leads_back_too() {
+    let inside = format!(
+        "{PAY} -> p\nsub p -> y {{\nstart ps -> book\njob book -> pe\nend pe\nsub ev event {{
+        start es error=E -> k\n{}\nflow k -> ee\nend ee\n}}\n}}
+        xor y -> a [= failed = true], e default\nend e",
+        computes("k", "failed", "true")
+    );
+    says(&after(&inside, "complete-job pay; error book; complete a user=mia"), PAID);
+    let caller = format!(
+        "{PAY} -> c\nCALL\nflow c -> y\nxor y -> a [= calledOutcome = \"failed\"], e default\nend e"
+    );
+    let called = "start s -> book\njob book -> e\nend e outcome=e
+        boundary t on=book error=E -> no\nend no outcome=failed";
+    let mut family = approved(&caller, called);
+    family.caller("complete-job pay");
+    family.child("error book");
+    family.caller("complete a user=mia");
+    says(&family.state(), PAID);
 }

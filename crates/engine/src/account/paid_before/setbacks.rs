@@ -1,17 +1,21 @@
 //! Lines lead to a payment again for the next instalment, or because something has gone wrong. This tells which.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, FlowIndex, Throw, Trigger};
 
-use crate::account::{Point, called, can_approve, can_reach, choices, interrupted, refusals, way};
+use crate::account::{
+    Point, called, can_approve, can_reach, choices, elsewhere, interrupted, refusals, way,
+};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::flow::route;
-use crate::instance::{DECISION, Instance, Visit};
+use crate::data::evaluate::{self, DECISIONS};
+use crate::flow::{route, signal};
+use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES, Occasion, Visit};
 use crate::key::LocalId;
-use crate::{APPROVE, REJECT, is_refusal};
+use crate::{APPROVE, REJECT, is_refusal, model};
 
 /// True if the flow has come from a payment to its element again by a line for rework, by the way of a refusal or an
 /// error, or because an event has broken off a sub-process around it.
@@ -33,15 +37,49 @@ pub(super) fn lead_back(ctx: &Ctx<'_>, paid: Spot) -> bool {
     let is_setback = |(at, visit): (usize, &&Visit)| {
         let source = ctx.element(visit.element);
         let taken = visit.decision.as_ref().map_or(&source.outgoing, |it| &it.flows);
-        let mut chosen = lines_for_refusal(ctx, &since[at..]).iter();
         taken.iter().any(|it| definition.flow(*it).rework)
-            || (is_error(source) && is_own_way(visit.element, at))
-            || chosen.any(|it| is_own_way(definition.flow(*it).target, at))
+            || turns(ctx, payment, &since[at..]).into_iter().any(|it| is_own_way(it, at))
     };
     let mut behind =
         since.iter().enumerate().filter(|it| !before.contains(&Point::Out(it.1.element)));
     let mut around = way::outwards(ctx.state(), paid).skip(1);
     around.any(|it| interrupted::event_behind(ctx, it).is_some()) || behind.any(is_setback)
+}
+
+/// Where the ways begin that the flow has taken because the first of these visits was refused or has met an error: at the
+/// next choice, at an event around it, and at each later choice that reads it or a result of its own way.
+fn turns(ctx: &Ctx<'_>, payment: ElementIndex, visits: &[&Visit]) -> Vec<ElementIndex> {
+    let (definition, first) = (ctx.model.definition(), visits[0]);
+    let target = |it: &FlowIndex| definition.flow(*it).target;
+    let error = Some(first.element).filter(|it| is_error(ctx.element(*it)));
+    let mut found = Vec::from_iter(lines_for_refusal(ctx, visits).iter().map(target).chain(error));
+    let is_refused = is_refused(ctx, first);
+    let has_error = |there: &Ctx<'_>| {
+        there.state().visits_that_stand().iter().any(|it| is_error(there.element(it.1.element)))
+    };
+    if !is_refused && error.is_none() && !in_call(ctx, first, has_error) {
+        return found;
+    }
+    let later = Vec::from_iter(visits[1..].iter().take_while(|it| it.element != first.element));
+    let ordinary = found.first().map(|it| can_reach(definition, [Point::Out(payment)], Some(*it)));
+    let is_own =
+        |it: &Visit| ordinary.as_ref().is_some_and(|all| !all.contains(&Point::Out(it.element)));
+    let tells = |name: &Arc<str>| {
+        (is_refused && &**name == DECISIONS)
+            || (!first.called.is_empty() && OUTCOME_VARIABLES.contains(&&**name))
+            || later.iter().any(|it| {
+                is_own(it) && model::results(ctx.element(it.element)).any(|it| it == &**name)
+            })
+    };
+    let is_around = |event: ElementIndex| {
+        elsewhere::is_set_off_by_flow(ctx, event)
+            && ctx.model.around(first.element).any(|it| ctx.element(it).boundary.contains(&event))
+    };
+    let choices = later.iter().filter(|it| choices::read_at(ctx, it.element).any(tells));
+    found
+        .extend(choices.filter_map(|it| it.decision.as_ref()).flat_map(|it| &it.flows).map(target));
+    found.extend(later.iter().map(|it| it.element).filter(|it| is_around(*it)));
+    found
 }
 
 /// True if a refusal or an error since a payment has led to before all its rounds, wherever that has happened.
@@ -58,29 +96,42 @@ pub(super) fn begin_anew(ctx: &Ctx<'_>, paid: Spot) -> bool {
     })
 }
 
-/// The event on the way to a branch that has caught a throw of the process, if the flow has gone back over every such throw.
+/// The event on the way to a branch that the process itself has caused, if the flow has gone back over that.
 pub(super) fn undone_throw(ctx: &Ctx<'_>, branch: LocalId) -> Option<ElementIndex> {
     let (state, cut_at) = (ctx.state(), ctx.state().account().cut_at());
-    let mut own = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
-    let waits_in_flow = |event: ElementIndex| {
-        matches!(&ctx.element(event).kind, ElementKind::CatchEvent(catch)
-            if catch.triggers.iter().any(|it| matches!(it, Trigger::Signal { .. })))
+    let own = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let mut earlier = own.filter(|it| it.gave < cut_at);
+    earlier
+        .find(|it| has_lost_throw(ctx, it) || has_lost_value(ctx, branch, it))
+        .map(|it| it.element)
+}
+
+fn has_lost_throw(ctx: &Ctx<'_>, caught: &Visit) -> bool {
+    let until = match ctx.element(caught.element).kind {
+        // Such an event catches only once, so a later throw speaks for the same branch.
+        ElementKind::CatchEvent(_) => u64::MAX,
+        _ if ctx.model.is_main(caught.element) => return false,
+        _ if refusals::catches_thrown(ctx, caught.element) => caught.gave,
+        _ => return false,
     };
-    let caught = own.find(|it| {
-        it.gave < cut_at
-            && (waits_in_flow(it.element)
-                || (!ctx.model.is_main(it.element) && refusals::catches_thrown(ctx, it.element)))
-    })?;
-    // Such an event catches only once, so a later throw speaks for the same branch.
-    let until = if waits_in_flow(caught.element) { u64::MAX } else { caught.gave };
     let throws = |at: ElementIndex| {
         let mut all = interrupted::throws_of(ctx.element(at)).iter();
         all.any(|it| matches!(it, Throw::Signal { .. } | Throw::Escalation { .. }))
+            && choices::set_off_by(ctx, at).contains(&caught.element)
     };
-    let standing = state.visits_that_stand();
-    let is_undone = choices::all(ctx).any(|it| throws(it) && state.visits(it) > 0)
-        && !standing.iter().any(|it| throws(it.1.element) && it.1.gave <= until);
-    is_undone.then_some(caught.element)
+    let stands = |it: &Visit| throws(it.element) && it.gave <= until;
+    choices::all(ctx).any(|it| ctx.state().visits(it) > 0 && throws(it))
+        && !ctx.state().visits_that_stand().iter().any(|it| stands(it.1))
+}
+
+/// True for a conditional event that no longer holds since the engine has taken back a value.
+fn has_lost_value(ctx: &Ctx<'_>, branch: LocalId, caught: &Visit) -> bool {
+    let Some((condition, _)) = ctx.model.condition_of(caught.element, 0) else { return false };
+    let changes = ctx.state().account().changes_since(caught.gave);
+    let mut taken_back =
+        changes.filter(|it| it.occasion == Occasion::Undo).flat_map(|it| &it.before);
+    taken_back.any(|it| ctx.model.read_by(condition).any(|name| *name == it.0))
+        && evaluate::watched(ctx, branch, condition) != Ok(true)
 }
 
 /// A visit and the newer ones in the order of the flow, without those of other runs.
@@ -104,8 +155,14 @@ fn is_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
         called::is_rejected(there)
             || there.state().decision_of(Instance::ROOT_BRANCH).is_some_and(is_refusal)
     };
-    ctx.state().decision_at(visit).is_some_and(is_refusal)
-        || visit.called.last().is_some_and(|it| called::inside(ctx, *it, refuses) == Some(true))
+    ctx.state().decision_at(visit).is_some_and(is_refusal) || in_call(ctx, visit, refuses)
+}
+
+/// Asks the last instance that a visit has called, even if an event has broken that off.
+fn in_call(ctx: &Ctx<'_>, visit: &Visit, ask: impl FnOnce(&Ctx<'_>) -> bool) -> bool {
+    let broken_off = ctx.state().account().broken_off(visit).map(|it| it.child);
+    let child = broken_off.into_iter().chain(visit.called.last().copied()).next();
+    child.and_then(|it| called::inside(ctx, it, ask)) == Some(true)
 }
 
 /// True if the round of a looped activity that has paid has ended with a refusal.
@@ -171,6 +228,5 @@ fn leaves_rounds(
 }
 
 fn is_error(event: &Element) -> bool {
-    matches!(&event.kind, ElementKind::BoundaryEvent { catch, .. }
-        if catch.triggers.iter().any(|it| matches!(it, Trigger::Error(_))))
+    signal::triggers(&event.kind).iter().any(|it| matches!(it, Trigger::Error(_)))
 }
