@@ -10,8 +10,7 @@ use bpmn::{ElementIndex, ElementKind};
 
 use super::recount::Retry;
 use super::{
-    Entry, Point, called, calls, can_reach, choices, elsewhere, interrupted, pays, rests, waivers,
-    way,
+    Entry, Point, called, calls, can_reach, choices, interrupted, pays, rests, waivers, way,
 };
 use crate::approval::valid_decisions;
 use crate::back::{Held, Spot, effects};
@@ -121,6 +120,13 @@ pub(super) fn skipped_refund(ctx: &Ctx<'_>, before: &Instance, branch: LocalId) 
 /// True for a task whose person pays or refunds. Nobody else knows that the money has moved.
 pub(crate) fn moves_money(ctx: &Ctx<'_>, task: ElementIndex) -> bool {
     pays(ctx.element(task)) || may_refund(ctx, task)
+}
+
+/// True if the word of a deadline may not take the flow away from such a task either: a refund would count as made, or
+/// what somebody has paid there would be forgotten.
+pub(crate) fn keeps_flow(ctx: &Ctx<'_>, element: ElementIndex, task: LocalId) -> bool {
+    let has_item = |item| ctx.state().task(task).is_some_and(|it| it.items.contains_key(item));
+    may_refund(ctx, element) || of_people(ctx).any(|it| has_item(&it.task))
 }
 
 /// True for a step of the handler of a payment, unless another step there has `pays`.
@@ -247,12 +253,16 @@ fn again(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
 fn broken_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
     let state = ctx.state();
     let Some(here) = state.branch(branch).path.last() else { return Vec::new() };
+    let is_thrown = |event| {
+        choices::all(ctx)
+            .any(|it| state.visits(it) > 0 && choices::set_off_by(ctx, it).contains(&event))
+    };
     let is_before = |visit: &Visit| {
         let mut own = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
         let from = ctx.model.around(visit.element).map(Point::In);
         // No line leads to an event sub-process, nor from a signal to where it is caught.
         ctx.model.around(here.element).any(|it| ctx.model.start_of_event_sub_process(it).is_some())
-            || own.any(|it| it.gave > visit.gave && elsewhere::is_set_off_by_flow(ctx, it.element))
+            || own.any(|it| it.gave > visit.gave && is_thrown(it.element))
             || can_reach(ctx.model.definition(), from, None).contains(&Point::In(here.element))
     };
     let others =
@@ -261,8 +271,7 @@ fn broken_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
     found.collect()
 }
 
-/// What may have been paid at a visit whose work, task or refund was not finished, also in a call. An administrator who
-/// has let a payment follow since has settled that.
+/// What may have been paid at a visit whose work, task or refund was not finished, also in a call.
 fn unsettled(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let record = state.effects().get((visit.element, visit.number));
@@ -288,9 +297,7 @@ fn unsettled(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
             (votes.map(|it| id(ctx, it)).collect(), 0)
         }
     };
-    let since = visit.gave.max(since);
-    (!nodes.is_empty() && state.account().waived_at(DebtKind::Payment, ID) <= Some(since))
-        .then_some((nodes, since))
+    (!nodes.is_empty()).then_some((nodes, visit.gave.max(since)))
 }
 
 /// The same for the last payment of each element, if a setback has led to before all its rounds.

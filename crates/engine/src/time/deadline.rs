@@ -172,8 +172,9 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     let passes = word.is_none_or(|it| weight::of(ctx, element, it) < Weight::Asks);
     let was_refused = passes && objections::needs_person(ctx, element);
     let why = who_must_decide(ctx, task, rules, speaks_for).or(was_refused.then_some(UNANSWERED));
-    let is_unpaid = (passes && paid_before::moves_money(ctx, element))
-        .then_some("only a person can say that the money has moved");
+    let is_unpaid = (paid_before::moves_money(ctx, element)
+        && (passes || paid_before::keeps_flow(ctx, element, task)))
+    .then_some("only a person can say that the money has moved");
     let why = why.or(is_unpaid).or(had_no_time).map(str::to_owned);
     if let Some(why) = why.or_else(objection) {
         let why = format!("its deadline approves it, and {why}");

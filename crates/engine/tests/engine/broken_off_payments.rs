@@ -63,6 +63,8 @@ fn a_deadline_may_lead_from_a_cashier_to_another() {
         xor x -> hand [= decision = \"late\"], e default\n{HAND} -> e\nend e"
     );
     assert_eq!(after(&process, "wait 3600000; complete hand user=tom"), "completed e");
+    let both = process.replace("who=tim", "who=tim,tia +mode=all");
+    assert_eq!(after(&both, "complete pay user=tim; wait 3600000"), "pay");
 }
 
 #[test]
@@ -98,17 +100,12 @@ fn a_cashier_has_paid_even_if_a_timer_ends_the_task() {
 }
 
 #[test]
-fn one_skip_settles_a_payment_without_an_answer() {
-    let process = format!(
-        "{TIMED} -> hand\n{HAND} -> b\nuser b who=bob -> c\nuser c who=carl -> rest
-        job rest pays=true -> e\nend e"
-    );
-    let mut family = approved(&process, IDLE);
-    family.caller(TIMES_OUT);
-    family.caller(&format!("mend #{} skip user=root groups=admin", family.incident()));
-    family.caller("complete hand user=tom; complete b user=bob; return c user=carl to=b");
-    family.caller("complete b user=bob; complete c user=carl");
-    assert_eq!(family.state(), "rest");
+fn an_outside_signal_releases_a_payment_beside_one_without_an_answer() {
+    let process = "f\nand f -> pay, g\njob pay pays=true -> e\nboundary t on=pay duration=PT1H -> e
+        catch g signal=go -> fee\njob fee pays=true -> e\nend e";
+    assert_eq!(after(process, &format!("{TIMES_OUT}; signal go")), "fee");
+    let thrown = process.replace("PT1H -> e", "PT1H -> go\nthrow go signal=go here -> e");
+    says(&after(&thrown, TIMES_OUT), PAID);
 }
 
 #[test]

@@ -274,3 +274,24 @@ fn an_error_that_is_caught_further_in_leads_back_too() {
     family.caller("complete a user=mia");
     says(&family.state(), PAID);
 }
+
+#[test]
+fn an_error_that_is_overcome_stops_no_instalment() {
+    let next = "xor y -> pay [= more], e default\nend e";
+    let retried = format!(
+        "{PAY} -> book\njob book -> y\nboundary t on=book error=E -> k\n{}\nflow k -> x
+        xor x -> book [= tries < 3], e default\n{next}",
+        computes("k", "tries", "1")
+    );
+    assert_eq!(
+        after(&retried, "complete-job pay $more=true; error book; complete-job book"),
+        "pay"
+    );
+    let caller =
+        format!("{PAY} -> c\nCALL\nflow c -> y\n{}", next.replace("more", "calledOutcome = \"e\""));
+    let called = "start s -> mail\njob mail -> e\nboundary t on=mail error=E -> e\nend e outcome=e";
+    let mut family = approved(&caller, called);
+    family.caller("complete-job pay");
+    family.child("error mail");
+    assert_eq!(family.state(), "pay");
+}

@@ -11,7 +11,7 @@ use crate::account::{
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate::{self, DECISIONS};
+use crate::data::evaluate;
 use crate::flow::{route, signal};
 use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES, Occasion, Visit};
 use crate::key::LocalId;
@@ -47,39 +47,61 @@ pub(super) fn lead_back(ctx: &Ctx<'_>, paid: Spot) -> bool {
 }
 
 /// Where the ways begin that the flow has taken because the first of these visits was refused or has met an error: at the
-/// next choice, at an event around it, and at each later choice that reads it or a result of its own way.
+/// next choice, at an event around it, and at each later choice that names a refusal or reads a result of its own way. Once
+/// the step is tried again, only the first of these counts.
 fn turns(ctx: &Ctx<'_>, payment: ElementIndex, visits: &[&Visit]) -> Vec<ElementIndex> {
     let (definition, first) = (ctx.model.definition(), visits[0]);
     let target = |it: &FlowIndex| definition.flow(*it).target;
     let error = Some(first.element).filter(|it| is_error(ctx.element(*it)));
     let mut found = Vec::from_iter(lines_for_refusal(ctx, visits).iter().map(target).chain(error));
     let is_refused = is_refused(ctx, first);
-    let has_error = |there: &Ctx<'_>| {
-        there.state().visits_that_stand().iter().any(|it| is_error(there.element(it.1.element)))
+    let is_again = |it: &&Visit| {
+        it.element == first.element || ctx.element(it.element).boundary.contains(&first.element)
     };
-    if !is_refused && error.is_none() && !in_call(ctx, first, has_error) {
+    let later = &visits[1..];
+    if !(is_refused || error.is_some() || in_call(ctx, first, has_ended_by_error))
+        || later.iter().any(is_again)
+    {
         return found;
     }
-    let later = Vec::from_iter(visits[1..].iter().take_while(|it| it.element != first.element));
     let ordinary = found.first().map(|it| can_reach(definition, [Point::Out(payment)], Some(*it)));
     let is_own =
         |it: &Visit| ordinary.as_ref().is_some_and(|all| !all.contains(&Point::Out(it.element)));
     let tells = |name: &Arc<str>| {
-        (is_refused && &**name == DECISIONS)
-            || (!first.called.is_empty() && OUTCOME_VARIABLES.contains(&&**name))
+        (!first.called.is_empty() && OUTCOME_VARIABLES.contains(&&**name))
             || later.iter().any(|it| {
                 is_own(it) && model::results(ctx.element(it.element)).any(|it| it == &**name)
             })
+    };
+    let is_for_refusal = |line: &FlowIndex| {
+        let condition = definition.flow(*line).condition.as_ref();
+        is_refused && condition.is_some_and(|it| ctx.model.program(it).texts().any(is_refusal))
     };
     let is_around = |event: ElementIndex| {
         elsewhere::is_set_off_by_flow(ctx, event)
             && ctx.model.around(first.element).any(|it| ctx.element(it).boundary.contains(&event))
     };
-    let choices = later.iter().filter(|it| choices::read_at(ctx, it.element).any(tells));
-    found
-        .extend(choices.filter_map(|it| it.decision.as_ref()).flat_map(|it| &it.flows).map(target));
+    for visit in later {
+        let reads_it = choices::read_at(ctx, visit.element).any(tells);
+        let taken = visit.decision.iter().flat_map(|it| &it.flows);
+        found.extend(taken.filter(|it| reads_it || is_for_refusal(it)).map(target));
+    }
     found.extend(later.iter().map(|it| it.element).filter(|it| is_around(*it)));
     found
+}
+
+/// True if only an error leads to an end that an instance has reached.
+fn has_ended_by_error(ctx: &Ctx<'_>) -> bool {
+    let definition = ctx.model.definition();
+    let ordinary = way::reach_until(definition, definition.start.map(Point::In), |it| {
+        is_error(ctx.element(it.element()))
+    });
+    ctx.state().visits_that_stand().iter().any(|(_, it)| {
+        let end = ctx.element(it.element);
+        matches!(end.kind, ElementKind::EndEvent(_))
+            && end.parent.is_none()
+            && !ordinary.contains(&Point::In(it.element))
+    })
 }
 
 /// True if a refusal or an error since a payment has led to before all its rounds, wherever that has happened.
