@@ -122,15 +122,8 @@ pub(crate) fn moves_money(ctx: &Ctx<'_>, task: ElementIndex) -> bool {
     pays(ctx.element(task)) || may_refund(ctx, task)
 }
 
-/// True if the word of a deadline may not take the flow away from such a task either: a refund would count as made, or
-/// what somebody has paid there would be forgotten.
-pub(crate) fn keeps_flow(ctx: &Ctx<'_>, element: ElementIndex, task: LocalId) -> bool {
-    let has_item = |item| ctx.state().task(task).is_some_and(|it| it.items.contains_key(item));
-    may_refund(ctx, element) || of_people(ctx).any(|it| has_item(&it.task))
-}
-
 /// True for a step of the handler of a payment, unless another step there has `pays`.
-fn may_refund(ctx: &Ctx<'_>, step: ElementIndex) -> bool {
+pub(crate) fn may_refund(ctx: &Ctx<'_>, step: ElementIndex) -> bool {
     let handler = ctx.model.around(step).find(|it| ctx.element(*it).extras().is_for_compensation);
     let is_other_step = |it: &ElementIndex| {
         ctx.model.around(step).all(|own| own != *it)
@@ -267,19 +260,25 @@ fn broken_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
     };
     let others =
         way_for(ctx, Some(branch)).into_iter().filter(|it| !std::ptr::eq(it.visit(state), here));
-    let found = others.filter_map(|it| unsettled(ctx, it).filter(|_| is_before(it.visit(state))));
+    let found = others.filter_map(|it| unfinished(ctx, it).filter(|_| is_before(it.visit(state))));
     found.collect()
 }
 
 /// What may have been paid at a visit whose work, task or refund was not finished, also in a call.
-fn unsettled(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
+fn unfinished(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let record = state.effects().get((visit.element, visit.number));
     let all = |there: &Ctx<'_>| {
-        let found = way_for(there, None).into_iter().filter_map(|it| unsettled(there, it));
+        let found = way_for(there, None).into_iter().filter_map(|it| unfinished(there, it));
         Vec::from_iter(found.flat_map(|it| it.0))
     };
+    // Of several cashiers, one may have paid before a refusal or a deadline ended their task.
+    let is_given_up = visit
+        .done
+        .as_ref()
+        .is_some_and(|it| it.automatic.is_some() || it.decision.as_deref().is_some_and(is_refusal));
     let (nodes, since) = match record {
+        _ if is_given_up && pays(ctx.element(visit.element)) => (paid_at(ctx, visit), 0),
         Some(it) if matches!(it.state, EffectState::Open | EffectState::Done) => {
             let calls = children(it).iter().filter_map(|it| called::inside(ctx, *it, all));
             (calls.flatten().collect(), it.revision)

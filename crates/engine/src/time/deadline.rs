@@ -172,10 +172,14 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     let passes = word.is_none_or(|it| weight::of(ctx, element, it) < Weight::Asks);
     let was_refused = passes && objections::needs_person(ctx, element);
     let why = who_must_decide(ctx, task, rules, speaks_for).or(was_refused.then_some(UNANSWERED));
-    let is_unpaid = (paid_before::moves_money(ctx, element)
-        && (passes || paid_before::keeps_flow(ctx, element, task)))
-    .then_some("only a person can say that the money has moved");
-    let why = why.or(is_unpaid).or(had_no_time).map(str::to_owned);
+    // A cashier's task may lead to somebody else. A handler that ends has refunded, whichever line it took.
+    let claims_money = if passes {
+        paid_before::moves_money(ctx, element)
+    } else {
+        paid_before::may_refund(ctx, element)
+    };
+    let why = why.or(claims_money.then_some("only a person can say that the money has moved"));
+    let why = why.or(had_no_time).map(str::to_owned);
     if let Some(why) = why.or_else(objection) {
         let why = format!("its deadline approves it, and {why}");
         return trouble(ctx, task, IncidentCode::NoParticipant, &why);

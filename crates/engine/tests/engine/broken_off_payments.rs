@@ -64,7 +64,19 @@ fn a_deadline_may_lead_from_a_cashier_to_another() {
     );
     assert_eq!(after(&process, "wait 3600000; complete hand user=tom"), "completed e");
     let both = process.replace("who=tim", "who=tim,tia +mode=all");
-    assert_eq!(after(&both, "complete pay user=tim; wait 3600000"), "pay");
+    says(&after(&both, "complete pay user=tim; wait 3600000"), PAID);
+}
+
+#[test]
+fn a_cashier_has_paid_even_if_the_task_is_refused() {
+    let process = format!(
+        "pay\nuser pay who=tim,tia +mode=all pays=true deadline=PT1H/reject -> x
+        xor x -> hand [= decision = \"reject\"], e default\n{HAND} -> e\nend e"
+    );
+    for refusal in ["wait 3600000", "complete pay user=tia decision=reject"] {
+        says(&after(&process, &format!("complete pay user=tim; {refusal}")), PAID);
+        assert_eq!(after(&process, refusal), "hand");
+    }
 }
 
 #[test]
