@@ -194,6 +194,8 @@ pub struct Extras {
     pub compensated_by: Option<ElementIndex>,
     /// Whether the step is a payment, if the file says so (`quorate:pays`).
     pub pays: Option<bool>,
+    /// The variables, or their members, that tell one of its payments from the next (`quorate:paysFor`).
+    pub pays_for: Vec<String>,
 }
 
 /// How an activity runs several times.
@@ -367,6 +369,7 @@ impl Extras {
         is_for_compensation: false,
         compensated_by: None,
         pays: None,
+        pays_for: Vec::new(),
     };
 }
 

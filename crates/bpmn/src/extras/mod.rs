@@ -10,8 +10,9 @@ use crate::condition;
 use crate::definition::{Expression, Extras};
 use crate::dialect::{At, Context, QUORATE, attribute};
 use crate::extension::Understood;
+use crate::form::is_name;
 use crate::read::{is_activity, is_gateway};
-use crate::rules;
+use crate::{rules, split_names};
 
 /// What all flow nodes understand of the dialects.
 pub(crate) const ANY: Understood = Understood {
@@ -23,6 +24,7 @@ pub(crate) const ANY: Understood = Understood {
         "exclusive",
         "jobPriority",
         "pays",
+        "paysFor",
     ],
     elements: &["failedJobRetryTimeCycle", "ioMapping", "inputOutput", "jobPriorityDefinition"],
 };
@@ -45,6 +47,7 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>, tag: &st
         Extras { continuation: continuation::read(context, (node, spot)), ..Extras::default() };
     mapping::read(context, (node, spot), tag, &mut extras);
     extras.pays = pays(context, (node, spot), tag);
+    extras.pays_for = pays_for(context, (node, spot), extras.pays);
     if is_activity(tag) {
         if !yudao::has_votes(context, node) && !ruoyi::has_votes(context, node) {
             extras.repeat = repeat::read(context, (node, spot));
@@ -67,6 +70,25 @@ fn pays<'a>(context: &mut Context<'a>, (node, spot): At<'a>, tag: &str) -> Optio
         context.report(rules::RULE_INVALID, here, message, "Put it on the step that pays.");
     }
     Some(context.boolean(here, "pays", Some(found.value), false))
+}
+
+fn pays_for<'a>(
+    context: &mut Context<'a>,
+    (node, spot): At<'a>,
+    pays: Option<bool>,
+) -> Vec<String> {
+    let Some(found) = context.in_namespace(node, QUORATE, "paysFor") else { return Vec::new() };
+    let here = spot.at(found.position);
+    let names = Vec::from_iter(split_names(found.value).map(str::to_owned));
+    if pays != Some(true) {
+        let message = "paysFor is on a step that does not say that it pays.".to_owned();
+        context.report(rules::RULE_INVALID, here, message, "Add quorate:pays=\"true\".");
+    } else if names.is_empty() || !names.iter().flat_map(|it| it.split('.')).all(is_name) {
+        let message = "paysFor takes names of variables, and no expression.".to_owned();
+        let hint = "Write a list such as \"instalment\" or \"supplier, invoice.number\".";
+        context.report(rules::RULE_INVALID, here, message, hint);
+    }
+    names
 }
 
 fn skip<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Option<Expression> {

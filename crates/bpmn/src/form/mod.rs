@@ -169,7 +169,7 @@ fn fields<'a>(context: &mut Context<'a>, (node, spot): At<'a>, in_table: bool) -
     fields
 }
 
-fn is_name(name: &str) -> bool {
+pub(crate) fn is_name(name: &str) -> bool {
     name.len() <= NAME_BYTES_MAX
         && name.starts_with(|first: char| !first.is_numeric())
         && name.chars().all(|it| it.is_alphanumeric() || it == '_')

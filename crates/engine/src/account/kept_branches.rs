@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
-use super::{Entry, Point, calls, can_reach, choices, has_effect, rests, way};
+use super::{Entry, Point, calls, can_reach, has_effect, rests, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -15,16 +15,24 @@ use crate::instance::Visit;
 use crate::key::LocalId;
 use crate::model;
 
-/// True if only one element computes a variable, so that it can belong to no later stage.
-pub(super) fn has_one_maker(ctx: &Ctx<'_>, name: &str) -> bool {
-    choices::all(ctx).filter(|it| calls::computes(ctx, ctx.model, *it, name)).count() == 1
+/// True if nothing behind a step computes a variable again, so that its result belongs to no earlier stage.
+pub(super) fn is_last_maker(ctx: &Ctx<'_>, step: ElementIndex, name: &str) -> bool {
+    let ahead = way::straight_on(ctx.model.definition(), Point::Out(step));
+    let mut others = ahead.into_iter().map(Point::element).filter(|it| *it != step);
+    !others.any(|it| calls::computes(ctx, ctx.model, it, name))
 }
 
-/// The visits in the branches that a return has kept, if a step before their fork was done again.
+/// The visits in the branches that a return has kept, if a step before their fork was done again. The flow may still
+/// be on its way to that fork.
 pub(super) fn behind<'c>(ctx: &'c Ctx<'_>, step: Spot) -> Vec<&'c Visit> {
     let (state, done_at) = (ctx.state(), step.visit(ctx.state()).gave);
-    let behind = &state.branch(step.branch).path[step.index + 1..];
-    let inside = state.visits_in(behind.iter().filter_map(|it| it.region).collect());
+    let later =
+        way::outwards(state, step).flat_map(|it| &state.branch(it.branch).path[it.index + 1..]);
+    let aside = state.kept().keys().copied().filter(|region| {
+        let parent = state.region(*region).parent;
+        state.is_aside(*region) && state.branches_around(step.branch).any(|it| Some(it) == parent)
+    });
+    let inside = state.visits_in(later.filter_map(|it| it.region).chain(aside).collect());
     inside.into_iter().map(|it| it.1).filter(|it| it.gave < done_at).collect()
 }
 

@@ -65,8 +65,7 @@ pub(crate) fn before_line_back(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<St
     }
     let visits = state.visits_that_stand().into_iter().map(|it| it.1);
     let last = visits.filter(|it| it.element == node && it.done.is_some()).max_by_key(|it| it.gave);
-    let hers = state.decisions().iter().rfind(|it| state.initiator() == Some(&it.operator));
-    let since = state.account().submitted_at().max(hers.map_or(0, |it| it.revision));
+    let since = earlier_call::with_initiator_at(state);
     let last = last.filter(|it| it.gave > since && super::refusals::is_refused(ctx, it));
     last.iter()
         .flat_map(|it| &it.decided)

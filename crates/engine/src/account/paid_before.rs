@@ -1,26 +1,31 @@
 //! Going back undoes no payment unless a handler has finished. Whatever has led the flow back, and whichever way it takes
 //! then, only an administrator lets another payment follow, or the request end with other values than were paid.
 
-mod setbacks;
+mod released;
+pub(crate) mod rounds;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
 use super::recount::Retry;
 use super::{
-    Entry, Point, called, calls, can_reach, choices, interrupted, pays, rests, waivers, way,
+    Entry, Point, called, calls, can_approve, can_reach, choices, interrupted, pays, rests,
+    waivers, way,
 };
 use crate::approval::valid_decisions;
 use crate::back::{Held, Spot, effects};
+use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{DebtKind, Fate, Waived};
+use crate::flow::route;
 use crate::instance::{
-    Activity, Doer, EffectRecord, EffectState, Instance, Place, Transition, Visit, VisitId,
+    Activity, DECISION, Doer, EffectRecord, EffectState, Instance, Place, Transition, Visit,
+    VisitId,
 };
 use crate::key::{Key, LocalId};
-use crate::{is_refusal, is_yes};
+use crate::{APPROVE, is_refusal, is_yes};
 
 /// The id of this debt among those of its kind. That of a skipped refund is the revision at which its payment began.
 const ID: u64 = 0;
@@ -33,19 +38,27 @@ pub(super) fn before_payment(
 ) -> Option<Entry> {
     fn of_callers(ctx: &Ctx<'_>) -> Vec<String> {
         let read = |it: &Ctx<'_>, call: &Activity| {
-            [dropped(it), repeated(it, call.branch).0, of_callers(it)].concat()
+            let broken_off = broken_off(it, call.branch).into_iter().flat_map(|it| it.0);
+            [dropped(it), broken_off.collect(), of_callers(it)].concat()
         };
         calls::in_caller(ctx, read).unwrap_or_default()
     }
-    let (repeated, since) = repeated(ctx, branch);
-    let reason = match list([dropped_with_calls(ctx), repeated, of_callers(ctx)].concat()) {
+    let repeated = rounds::repeated_by(ctx, branch);
+    let hint = match repeated.is_empty() || !ctx.element(payment).extras().pays_for.is_empty() {
+        true => "",
+        false => " (a file that pays for something else in each round names that in paysFor)",
+    };
+    let earlier = repeated.into_iter().chain(broken_off(ctx, branch));
+    let (earlier, since): (Vec<_>, Vec<_>) = earlier.unzip();
+    let since = since.into_iter().max().unwrap_or_default();
+    let reason = match list([dropped_with_calls(ctx), earlier.concat(), of_callers(ctx)].concat()) {
         Some(nodes) => {
             format!(
-                "{nodes} may have paid before the flow went back or broke it off, and nothing has undone that"
+                "{nodes} may have paid before the flow went back or broke it off, and nothing has undone that{hint}"
             )
         }
         None => {
-            let event = &ctx.element(setbacks::undone_throw(ctx, branch)?).id;
+            let event = &ctx.element(released::undone_throw(ctx, branch)?).id;
             format!(
                 "the flow has gone back to before what {event} has caught, which starts this payment"
             )
@@ -57,7 +70,7 @@ pub(super) fn before_payment(
 /// The debt of an end if the flow has gone back over the last payment, and a guarded value has changed since. An earlier
 /// one, such as a deposit, was made for the values of its time.
 pub(super) fn before_end(ctx: &Ctx<'_>, end: ElementIndex) -> Option<Entry> {
-    let (state, left) = (ctx.state(), begun_anew(ctx, None));
+    let (state, left) = (ctx.state(), rounds::left_at_end(ctx));
     if state.account().cut_at() == 0 && left.is_empty() {
         return None;
     }
@@ -70,7 +83,7 @@ pub(super) fn before_end(ctx: &Ctx<'_>, end: ElementIndex) -> Option<Entry> {
         of_people(ctx).map(|it| (it.revision, vec![id(ctx, it)], it.undone.is_some(), None));
     let last = of_work.chain(of_tasks).filter(|it| !it.1.is_empty()).max_by_key(|it| it.0);
     let (read_at, nodes, is_dropped, answered) = last?;
-    let is_dropped = is_dropped || left.iter().any(|it| it.0 == nodes);
+    let is_dropped = is_dropped || left.iter().any(|it| nodes.contains(it));
     // What the payment itself has answered is what it has paid.
     let is_answer = |name: &Arc<str>| match state.writer_of(name) {
         Some(writer) => writer.vote == read_at && answered.is_none(),
@@ -157,10 +170,7 @@ pub(super) fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
         }
         _ => "terminate the instance".to_owned(),
     };
-    let id = &source.id;
-    format!(
-        "{refund}; to pay no more, {without}; to have {id} pay all the same, skip this incident"
-    )
+    format!("{refund}; to pay no more, {without}; to pay all the same, skip this incident")
 }
 
 /// None if it was waived since a revision, and since the flow last went back.
@@ -208,41 +218,7 @@ fn forgotten(ctx: &Ctx<'_>, holds: &valid_decisions::Held) -> Vec<String> {
     lost.map(|it| ctx.element(it.0).id.clone()).collect()
 }
 
-/// The nodes whose payments lines have gone back over or left before a branch pays, with the revision of the newest.
-fn repeated(ctx: &Ctx<'_>, branch: LocalId) -> (Vec<String>, u64) {
-    let all = again(ctx, branch).into_iter().chain(begun_anew(ctx, Some(branch)));
-    let all = all.chain(broken_off(ctx, branch));
-    all.fold((Vec::new(), 0), |all, it| ([all.0, it.0].concat(), all.1.max(it.1)))
-}
-
-/// The nodes that have paid at the last visit of the element where a branch is, if lines lead there again because
-/// something has gone wrong. Other rounds of a loop are for other things, such as the next instalment. With them comes
-/// the revision of that visit.
-fn again(ctx: &Ctx<'_>, branch: LocalId) -> Option<(Vec<String>, u64)> {
-    let state = ctx.state();
-    let now = state.branch(branch).path.last().filter(|it| it.number > 1)?;
-    let mut earlier = way_for(ctx, Some(branch));
-    earlier.retain(|spot| {
-        let it = spot.visit(state);
-        it.element == now.element
-            && it.number < now.number
-            && it.region.is_none_or(|it| !state.region(it).open)
-    });
-    let last = earlier.iter().copied().max_by_key(|it| it.visit(state).number)?;
-    let region_of = |it: &Spot| state.branch(it.branch).region;
-    let is_run = state.region(region_of(&last)).element == Some(now.element);
-    earlier.retain(|it| *it == last || (is_run && region_of(it) == region_of(&last)));
-    let has_failed = match state.is_of_another_run(last.branch, branch) {
-        true => setbacks::has_ended_round(ctx, last),
-        false => {
-            setbacks::lead_back(ctx, last) || setbacks::undone_throw(ctx, last.branch).is_some()
-        }
-    };
-    let paid = earlier.iter().filter(|_| has_failed).flat_map(|it| paid_at(ctx, it.visit(state)));
-    Some((Vec::from_iter(paid), last.visit(state).gave)).filter(|it| !it.0.is_empty())
-}
-
-/// The same for the payments before a branch that were broken off.
+/// The nodes before a branch whose payments were broken off, each with the revision of that.
 fn broken_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
     let state = ctx.state();
     let Some(here) = state.branch(branch).path.last() else { return Vec::new() };
@@ -299,23 +275,6 @@ fn unfinished(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
     (!nodes.is_empty()).then_some((nodes, visit.gave.max(since)))
 }
 
-/// The same for the last payment of each element, if a setback has led to before all its rounds.
-fn begun_anew(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<(Vec<String>, u64)> {
-    let state = ctx.state();
-    if choices::all(ctx).all(|it| state.visits(it) < 2) {
-        return Vec::new();
-    }
-    let mut way = way_for(ctx, to);
-    way.sort_by_key(|it| it.visit(state).gave);
-    let payments = choices::all(ctx).filter(|it| calls::leads_to_payment(ctx, *it));
-    let left = payments.filter_map(|payment| {
-        let mut own = way.iter().rev().filter(|it| it.visit(state).element == payment);
-        let last = *own.find(|it| !paid_at(ctx, it.visit(state)).is_empty())?;
-        setbacks::begin_anew(ctx, last).then(|| last.visit(state))
-    });
-    left.map(|it| (paid_at(ctx, it), it.gave)).collect()
-}
-
 /// The visits that stand, without those for other items than that of a branch.
 fn way_for(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Spot> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
@@ -370,12 +329,29 @@ pub(crate) fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transi
     state.decisions().iter().filter(move |vote| {
         pays(ctx.element(vote.element))
             && vote.decision.as_deref().is_none_or(|word| {
-                is_yes(word)
-                    || !(is_refusal(word) || setbacks::is_word_for_one(ctx, vote.element, word))
+                is_yes(word) || !(is_refusal(word) || leads_back(ctx, vote.element, word))
             })
             && state.ever_added_at(vote.element).all(|it| it.person != vote.operator)
             && !is_refunded(ctx, vote.element, vote.revision)
     })
+}
+
+/// True if the lines lead from a task that pays back to it for a word, and not for a plain yes.
+fn leads_back(ctx: &Ctx<'_>, task: ElementIndex, word: &str) -> bool {
+    let definition = ctx.model.definition();
+    let target = |it: &FlowIndex| definition.flow(*it).target;
+    ctx.element(task).outgoing.iter().map(target).chain([task]).any(|at| {
+        let lines = lines_for(ctx, at, word);
+        !lines.is_empty()
+            && lines != lines_for(ctx, at, APPROVE)
+            && lines.iter().all(|it| !can_approve(definition, Point::In(target(it)), Some(task)))
+    })
+}
+
+fn lines_for(ctx: &Ctx<'_>, at: ElementIndex, word: &str) -> Vec<FlowIndex> {
+    let said = Variables::from([(DECISION.into(), word.into())]);
+    let choice = route::choose(ctx, Instance::ROOT_BRANCH, at, &said).ok().flatten();
+    choice.map_or(Vec::new(), |it| it.flows)
 }
 
 /// True if a handler has undone a task, or something around it, since a revision.

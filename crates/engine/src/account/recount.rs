@@ -380,10 +380,10 @@ impl<'c, 'a> Recount<'c, 'a> {
             calls::computes(ctx, ctx.model, it.visit(state).element, name)
                 && !kept_branches::behind(ctx, **it).is_empty()
         };
-        let step =
-            self.standing.iter().rfind(makes).filter(|_| {
-                !ctx.model.builds_on(name) && kept_branches::has_one_maker(ctx, name)
-            })?;
+        let step = self.standing.iter().rfind(makes).filter(|it| {
+            !ctx.model.builds_on(name)
+                && kept_branches::is_last_maker(ctx, it.visit(state).element, name)
+        })?;
         Some(self.history.value_at(name, self.end_of(*step)))
     }
 

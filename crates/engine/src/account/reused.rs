@@ -43,7 +43,7 @@ pub(crate) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Vari
             let visit = spot.visit(state);
             has_written(visit)
                 && is_for_next_stage(ctx, visit.element, name)
-                && !(kept_branches::has_one_maker(ctx, name)
+                && !(kept_branches::is_last_maker(ctx, visit.element, name)
                     && kept_branches::were_there_at(ctx, spot, since))
         })
     };

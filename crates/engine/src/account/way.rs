@@ -100,15 +100,6 @@ pub(super) fn are_side_by_side(state: &Instance, one: &Visit, other: &Visit) -> 
         && !back::with_joined(state, other).contains(&one)
 }
 
-/// True if two branches are in different runs or rounds of one repeated activity, also once that is over.
-pub(super) fn are_of_other_runs(state: &Instance, one: LocalId, other: LocalId) -> bool {
-    let is_run = |id: &LocalId| {
-        let branch = state.branch(*id);
-        branch.path.first().is_some_and(|it| state.has_runs_of(branch.region, it.element))
-    };
-    is_beside(state, &Vec::from_iter(state.branches_around(one).filter(is_run)), other)
-}
-
 /// True if two branches are in the runs for different items, also once these are over.
 pub(super) fn are_apart(
     definition: &Definition,
@@ -119,7 +110,12 @@ pub(super) fn are_apart(
     is_beside(state, &runs_around(definition, state, one), other)
 }
 
-fn runs_around(definition: &Definition, state: &Instance, branch: LocalId) -> Vec<LocalId> {
+/// The runs for an item that a branch is in, innermost first.
+pub(super) fn runs_around(
+    definition: &Definition,
+    state: &Instance,
+    branch: LocalId,
+) -> Vec<LocalId> {
     let is_run = |id: &LocalId| {
         let (branch, region) = (state.branch(*id), state.region(state.branch(*id).region));
         region.activity.is_some()

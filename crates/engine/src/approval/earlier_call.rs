@@ -1,8 +1,12 @@
 //! A call that is made again starts another instance. That owes what people had asked for in the earlier ones.
 
+use std::collections::BTreeSet;
+
 use bpmn::ElementIndex;
 
+use super::lost_refusals::{is_retracted, refuses};
 use crate::account::called;
+use crate::account::words::is_approval;
 use crate::back;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
@@ -15,6 +19,8 @@ struct Earlier {
     instances: Vec<Key>,
     /// Those of them that have begun since the last new submit.
     of_request: Vec<Key>,
+    /// The instances of all visits since the initiator last had the request, undone or not.
+    since_initiator: Vec<Key>,
     /// That of the last visit which stands, as when a line has led back to the call.
     passed: Option<Key>,
     /// True if the caller has gone back by itself. That is no new round.
@@ -41,9 +47,17 @@ impl Earlier {
             calls_in(there, node, &runs, there.state().visits(node)).find_map(|it| it.1)
         };
         let child = |it: Key| called::inside(caller, it, child)?;
-        let [instances, of_request] = [earlier.instances, earlier.of_request]
-            .map(|all| all.into_iter().filter_map(child).collect());
-        Some(Self { instances, of_request, passed: earlier.passed.and_then(child), ..earlier })
+        let [instances, of_request, mut since_initiator] =
+            [earlier.instances, earlier.of_request, earlier.since_initiator]
+                .map(|all| Vec::from_iter(all.into_iter().filter_map(child)));
+        since_initiator.retain(|_| with_initiator_at(caller.state()) == 0);
+        Some(Self {
+            instances,
+            of_request,
+            since_initiator,
+            passed: earlier.passed.and_then(child),
+            ..earlier
+        })
     }
 
     /// None if this run of the caller makes the call for the first time.
@@ -65,10 +79,16 @@ impl Earlier {
             let record = state.effects().get((call.element, *number));
             record.is_some_and(|it| it.read_at >= state.account().submitted_at())
         };
+        let is_since_initiator = |(number, _): &(u32, _)| {
+            let record = state.effects().get((call.element, *number));
+            record.is_some_and(|it| it.read_at >= with_initiator_at(state))
+        };
+        let all = calls_in(caller, call.element, &runs, call.visit - 1);
         let is_same_round = super::added_before::is_done_again(caller, call.element);
         Some(Self {
             instances: undone.iter().filter_map(|it| it.1).collect(),
             of_request: undone.iter().filter(is_of_request).filter_map(|it| it.1).collect(),
+            since_initiator: all.take_while(is_since_initiator).filter_map(|it| it.1).collect(),
             passed: visits.next().and_then(|it| it.1),
             is_same_round,
             is_retracted,
@@ -85,6 +105,12 @@ impl Earlier {
         let read = |there: &Ctx<'_>| read(there, same_node(ctx, node, there)?);
         earlier.instances.iter().filter_map(|it| called::inside(ctx, *it, read)?).collect()
     }
+}
+
+/// The revision of the last new submit, or of the last task that the initiator has done.
+pub(crate) fn with_initiator_at(state: &Instance) -> u64 {
+    let hers = state.decisions().iter().rfind(|it| state.initiator() == Some(&it.operator));
+    state.account().submitted_at().max(hers.map_or(0, |it| it.revision))
 }
 
 /// Which run a branch is in, for each repeated activity around it.
@@ -194,11 +220,16 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
     if ctx.state().account().opening(node).is_some() {
         return Vec::new();
     }
-    let earlier =
-        Earlier::of(ctx).filter(|it| it.is_same_round || it.is_retracted).unwrap_or_default();
+    let earlier = Earlier::of(ctx).unwrap_or_default();
+    let refusing = refusing_at(ctx, node, &earlier.since_initiator);
+    let is_owed = |it: &AddedApprover| {
+        earlier.is_same_round
+            || (earlier.is_retracted && it.approved_at.is_none())
+            || refusing.contains(&it.person)
+    };
     let stays = |it: &AddedApprover| {
         !it.is_waived
-            && (earlier.is_same_round || it.approved_at.is_none())
+            && is_owed(it)
             && ctx.state().ever_added_at(node).all(|own| own.person != it.person)
     };
     let read = |there: &Ctx<'_>| {
@@ -208,7 +239,32 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
         let has_come = there.state().account().opening(node).is_some() || added.peek().is_some();
         has_come.then(|| Vec::from_iter(added.filter(stays)))
     };
-    earlier.instances.iter().find_map(|it| called::inside(ctx, *it, read)?).unwrap_or_default()
+    let mut instances = earlier.instances.iter().chain(&earlier.since_initiator);
+    instances.find_map(|it| called::inside(ctx, *it, read)?).unwrap_or_default()
+}
+
+/// Those whose last word at a node in these instances is a refusal, unless the node has approved since, or the request
+/// has been with the initiator.
+fn refusing_at(ctx: &Ctx<'_>, node: ElementIndex, newest_first: &[Key]) -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    for key in newest_first.iter().rev().filter(|_| with_initiator_at(ctx.state()) == 0) {
+        called::inside(ctx, *key, |there| {
+            let (state, node) = (there.state(), same_node(ctx, node, there));
+            for vote in state.decisions().iter().filter(|it| Some(it.element) == node) {
+                found.remove(&vote.operator);
+                found.extend((refuses(vote) && !is_retracted(vote)).then(|| vote.operator.clone()));
+            }
+            let visits = state.visits_that_stand().into_iter().map(|it| it.1);
+            let last = visits.filter(|it| Some(it.element) == node).max_by_key(|it| it.gave);
+            if last
+                .and_then(|it| it.done.as_ref())
+                .is_some_and(|it| is_approval(it.decision.as_deref()))
+            {
+                found.clear();
+            }
+        });
+    }
+    found
 }
 
 /// True if something holds for one of the instances that have come to a node.

@@ -175,6 +175,7 @@ pub(crate) fn work(
     {
         return Ok(());
     }
+    account::paid_before::rounds::keep_item(ctx, branch, element);
     match &ctx.element(element).kind {
         ElementKind::StartEvent(_) => start_event::work(ctx, branch, element),
         ElementKind::EndEvent(end) => throw_event::work(ctx, branch, element, &end.throws),

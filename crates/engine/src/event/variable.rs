@@ -75,7 +75,7 @@ pub struct WritesUndone {
 }
 
 /// The values of guarded variables were kept for later nodes. They belong to the newest visit of a
-/// branch, at the time when it was left.
+/// branch, at the time when it was left. A step with `paysFor` keeps those values this way when it begins.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct GuardedKept {
     /// The branch.

@@ -284,7 +284,7 @@ pub struct Visit {
     /// Number of the last write before it, if writes are kept.
     pub written: u32,
     /// For a manual node that was left: the values of variables that later nodes guard. They are
-    /// kept if a later node skips repeated approvers.
+    /// kept if a later node skips repeated approvers. For a payment: also what it pays for.
     pub guarded: Option<Arc<Variables>>,
     /// For a task that the flow returned to: the plan for going straight back.
     pub straight_back: Option<Box<StraightBack>>,

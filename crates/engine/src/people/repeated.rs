@@ -8,6 +8,7 @@ use bpmn::{Approval, Dedupe, ElementIndex, ElementKind, FieldAccess, Mode, Veto}
 
 use super::earlier_work::{self, Passed};
 use super::{Desk, UnitSpec, said_since};
+use crate::account::paid_before::rounds;
 use crate::account::words::EVERY;
 use crate::account::{calls, choices, objections, rests};
 use crate::approval::vote::has_veto;
@@ -199,6 +200,8 @@ pub(crate) fn keep_guarded(ctx: &mut Ctx<'_>, branch: LocalId) {
                 names.filter_map(|it| Some((it.clone(), state.variable(branch, it)?.clone()))),
             );
         }
+        let item = state.branch(branch).path.last().into_iter().flat_map(rounds::kept_item);
+        variables.extend(item.map(|it| (it.0.clone(), it.1.clone())));
         ctx.emit(GuardedKept { branch, variables });
     }
 }

@@ -385,7 +385,7 @@ fn a_member_that_was_computed_from_others_follows_their_change() {
 fn a_correction_of_an_instalment_keeps_the_total_that_was_paid() {
     let text = format!(
         "start s -> k\n{}\nuser r who=bob -> t\n{}\nuser m who=max +guarded=part -> x
-        xor x -> g [= total > 1000], pay default\n{CFO} -> pay\njob pay pays=true -> y
+        xor x -> g [= total > 1000], pay default\n{CFO} -> pay\njob pay pays=true paysFor=total -> y
         xor y -> r [= total < 1500], e default\nend e",
         script("k", "total", "0", "r"),
         script("t", "total", "total + part", "m")
@@ -406,7 +406,7 @@ fn a_correction_of_an_instalment_keeps_the_total_that_was_paid() {
 fn the_next_instalment_is_no_change_of_the_last() {
     let text = format!(
         "start s -> r\nuser r who=bob -> t\n{}\nxor x -> g [= paid > 1000], pay default
-        user g who=cfo +guarded=part -> pay\njob pay pays=true -> y\nxor y -> r [= paid < 1100], e default\nend e",
+        user g who=cfo +guarded=part -> pay\njob pay pays=true paysFor=paid -> y\nxor y -> r [= paid < 1100], e default\nend e",
         script("t", "paid", "paid + part", "x")
     );
     let mut family = Family::of(&text, IDLE);

@@ -267,7 +267,7 @@ fn a_status_that_the_guard_has_set_is_a_flag_although_all_is_guarded() {
 #[test]
 fn the_invoice_that_a_worker_fetches_behind_a_payment_is_a_new_request() {
     let caller = format!(
-        "start s -> c\n{}\nflow c -> pay\njob pay pays=true -> next\njob next -> x
+        "start s -> c\n{}\nflow c -> pay\njob pay pays=true paysFor=kind -> next\njob next -> x
         xor x -> c [= more], e default\nend e",
         call("child", "")
     );
@@ -343,5 +343,30 @@ fn a_later_call_pays_no_other_value_than_an_earlier_one_has_approved_and_kept() 
         family.members[2].may_stop = true;
         let told = family.child(&format!("complete u user=clerk $iban={iban}"));
         assert_eq!(told.contains("offer jobs pay"), is_paid, "{told}");
+    }
+}
+
+#[test]
+fn an_added_approver_who_has_rejected_is_in_the_next_call_unless_the_initiator_had_it() {
+    for (to, acts, is_asked) in [("a", "", true), ("d", "complete d user=ines; ", false)] {
+        let line = format!("x\nxor x -> {to} [= calledOutcomeClass = \"rejected\"], e default");
+        let on_reject = if is_asked { "+onReject=previous" } else { "+onReject=initiator" };
+        for (behind, rule) in [(line.as_str(), ""), ("e", on_reject)] {
+            let mut family = Family::start(
+                &format!(
+                    "start s -> d\nuser d assignee=ines -> a\nuser a who=ann -> c\nCALL\nflow c -> {behind}\nend e"
+                ),
+                &format!("start s -> k\nuser k who=kim {rule} -> e\nend e"),
+            );
+            family.caller("complete d user=ines; complete a user=ann");
+            family.child("add k user=kim who=law at=parallel; complete k user=law decision=reject");
+            family.caller(&format!("{acts}complete a user=ann"));
+            family.child("complete k user=kim");
+            assert_eq!(
+                family.state(),
+                if is_asked { "c" } else { "completed e" },
+                "{behind}{rule}"
+            );
+        }
     }
 }

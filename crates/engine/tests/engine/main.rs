@@ -16,6 +16,7 @@ mod ad_hoc_debts;
 mod thrown_payments;
 mod refusals_under_way;
 mod paid_before;
+mod paid_once;
 mod listened_copies;
 mod listened_results;
 mod standing_orders;

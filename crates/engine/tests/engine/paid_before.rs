@@ -148,7 +148,7 @@ fn a_refund_in_a_call_counts_once_it_is_done() {
 }
 
 #[test]
-fn a_line_back_pays_again_only_if_nothing_has_gone_wrong() {
+fn a_line_back_pays_again_only_if_the_payment_was_declined() {
     let back = |line: &str| format!("user b who=bob -> x\nxor x -> a [= {line}, e default");
     for (behind, acts, stops) in [
         (
@@ -156,7 +156,7 @@ fn a_line_back_pays_again_only_if_nothing_has_gone_wrong() {
             "complete-job pay; complete b user=bob decision=reject",
             true,
         ),
-        (back("more = true]"), "complete-job pay; complete b user=bob $more=true", false),
+        (back("more = true]"), "complete-job pay; complete b user=bob $more=true", true),
         (
             "job b -> e\nboundary t on=b error=E -> a".into(),
             "complete-job pay; error b code=E",
@@ -215,23 +215,26 @@ fn a_running_call_pays_nothing_past_a_refusal_of_its_caller() {
 #[test]
 fn an_error_that_was_mended_holds_up_no_instalment() {
     let process = format!(
-        "{CFO} -> pay\n{JOB} -> book\njob book -> x\nboundary t on=book error=E -> fix
+        "{CFO} -> pay\n{JOB} paysFor=n -> book\njob book -> x\nboundary t on=book error=E -> fix
         user fix assignee=kim -> book\nxor x -> pay [= more = true], e default\nend e"
     );
-    let mut family = approved(&process, IDLE);
+    let mut family = Family::of(&process, IDLE);
+    family.caller("start by=ines $n=1; complete a user=cfo");
     family.caller("complete-job pay; error book code=E; complete fix user=kim");
-    family.caller("complete-job book $more=true");
+    family.caller("complete-job book $more=true $n=2");
     assert_eq!(family.state(), "pay");
 }
 
 #[test]
 fn a_reject_in_a_loop_does_not_repeat_its_instalment() {
     let process = format!(
-        "{CFO} -> pay\n{JOB} -> b\nuser b who=bob -> y\nxor y -> a [= decision = \"reject\"], x default
+        "{CFO} -> pay\n{JOB} paysFor=n -> b\nuser b who=bob -> y\nxor y -> a [= decision = \"reject\"], x default
         xor x -> pay [= more = true], e default\nend e"
     );
-    let mut family = approved(&process, IDLE);
-    family.caller("complete-job pay; complete b user=bob $more=true; complete-job pay");
+    let mut family = Family::of(&process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("start by=ines $n=1; complete a user=cfo");
+    family.caller("complete-job pay; complete b user=bob $more=true $n=2; complete-job pay");
     family.caller("complete b user=bob decision=reject; complete a user=cfo");
     says(&family.state(), PAID);
 }

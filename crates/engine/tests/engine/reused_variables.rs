@@ -1,5 +1,6 @@
 //! A variable that the file uses for two stages has its earlier value when the first is looked at again.
 
+use crate::computed_values::computes;
 use crate::one_account::Family;
 use crate::one_item::holders;
 
@@ -108,5 +109,26 @@ fn no_jump_puts_an_earlier_answer_in_the_place_of_a_later() {
             "return c user=cy to=a resubmit=straight_back; complete a user=tom $answer=true",
         );
         assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_step_before_kept_branches_is_no_later_stage() {
+    let total = |id: &str| format!("{}\nflow {id} -> a", computes(id, "total", "amount * 2"));
+    let either =
+        format!("y\nxor y -> u [= amount > 500], t default\n{}\n{}", total("t"), total("u"));
+    for scripts in [format!("t\n{}", total("t")), either] {
+        let process = format!(
+            "start s -> d\nuser d assignee=ines -> {scripts}\nuser a who=ann +guarded=amount -> f\nand f -> b, x
+            user b who=bob +guarded=amount back.outOfParallel=true -> j\nxor x -> g [= total > 12000], m default
+            user g who=cfo +guarded=amount -> m\nxor m -> j\nand j -> pay\n{PAY}"
+        );
+        let mut family = Family::start(&process, NOBODY);
+        family.caller(
+            "complete d user=ines; complete a user=ann; return b user=bob to=d siblings=keep",
+        );
+        family
+            .caller("complete d user=ines $amount=9000; complete a user=ann; complete b user=bob");
+        assert_eq!(holders(&family), ["cfo"], "{scripts}");
     }
 }

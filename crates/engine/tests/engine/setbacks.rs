@@ -48,7 +48,7 @@ fn instalments_go_on_after_a_setback_unless_it_leads_to_before_the_first() {
     let process = |back: &str| {
         format!(
             "k\n{first}\nflow k -> b\nuser b who=bob -> y\nxor y -> m [= decision = \"reject\"], pay default
-            user m who=max -> {back}\njob pay pays=true -> l\nboundary bad on=pay error=E -> m\n{next}\nflow l -> x
+            user m who=max -> {back}\njob pay pays=true paysFor=n -> l\nboundary bad on=pay error=E -> m\n{next}\nflow l -> x
             xor x -> b [= n < 2], e default\nend e"
         )
     };
@@ -122,7 +122,7 @@ fn a_cashier_whose_word_leads_back_has_not_paid() {
 fn a_later_run_that_is_declined_stops_no_payment() {
     let body =
         "start ps -> b\nuser b who=bob -> y\nxor y -> pe [= decision = \"reject\"], part default
-        job part pays=true -> pe\nend pe";
+        job part pays=true paysFor=loopCounter -> pe\nend pe";
     let (paid, declined) =
         ("complete b user=bob; complete-job part", "complete b user=bob decision=reject");
     for marker in [
@@ -240,7 +240,7 @@ fn a_refusal_leads_back_by_any_event() {
 }
 
 #[test]
-fn a_refusal_leads_back_by_a_later_choice_only_if_that_reads_it() {
+fn a_refusal_leads_back_by_any_later_choice() {
     let process = |condition: &str| {
         format!(
             "{PAY} -> b\nuser b who=bob -> x\nxor x -> k [= decision = \"reject\"], y default
@@ -251,7 +251,7 @@ fn a_refusal_leads_back_by_a_later_choice_only_if_that_reads_it() {
     let acts = format!("complete-job pay $more=true; {AGAIN}");
     says(&after(&process("bad = true"), &acts), PAID);
     says(&after(&process("decisions.b = \"reject\""), &acts), PAID);
-    assert_eq!(after(&process("more"), &acts), "pay");
+    says(&after(&process("more"), &acts), PAID);
 }
 
 #[test]
@@ -279,19 +279,26 @@ fn an_error_that_is_caught_further_in_leads_back_too() {
 fn an_error_that_is_overcome_stops_no_instalment() {
     let next = "xor y -> pay [= more], e default\nend e";
     let retried = format!(
-        "{PAY} -> book\njob book -> y\nboundary t on=book error=E -> k\n{}\nflow k -> x
+        "{PAY} paysFor=amount,n -> book\njob book -> y\nboundary t on=book error=E -> k\n{}\nflow k -> x
         xor x -> book [= tries < 3], e default\n{next}",
         computes("k", "tries", "1")
     );
+    let from_first =
+        |rest: &str| format!("first\n{}\nflow first -> {rest}", computes("first", "n", "1"));
     assert_eq!(
-        after(&retried, "complete-job pay $more=true; error book; complete-job book"),
+        after(
+            &from_first(&retried),
+            "complete-job pay $more=true $n=2; error book; complete-job book"
+        ),
         "pay"
     );
-    let caller =
-        format!("{PAY} -> c\nCALL\nflow c -> y\n{}", next.replace("more", "calledOutcome = \"e\""));
+    let caller = format!(
+        "{PAY} paysFor=n -> c\nCALL\nflow c -> y\n{}",
+        next.replace("more", "calledOutcome = \"e\"")
+    );
     let called = "start s -> mail\njob mail -> e\nboundary t on=mail error=E -> e\nend e outcome=e";
-    let mut family = approved(&caller, called);
-    family.caller("complete-job pay");
+    let mut family = approved(&from_first(&caller), called);
+    family.caller("complete-job pay $n=2");
     family.child("error mail");
     assert_eq!(family.state(), "pay");
 }

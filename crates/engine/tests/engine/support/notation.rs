@@ -276,7 +276,9 @@ fn event(
 
 /// Activities and gateways.
 fn activity(kind: &str, id: &str, a: &Attributes<'_>, default: &str) -> Option<String> {
-    let undoes = a.attribute("quorate:pays", "pays") + if a.has("undoes") { UNDOES } else { "" };
+    let undoes = a.attribute("quorate:pays", "pays")
+        + &a.attribute("quorate:paysFor", "paysFor")
+        + if a.has("undoes") { UNDOES } else { "" };
     Some(match kind {
         "user" => format!(
             "<userTask id=\"{id}\"{default}{undoes}{}{}{}{}{}>{}</userTask>",

@@ -42,6 +42,7 @@ impl Versions<'_> {
             || guarded(self.old, was).iter().any(|it| !guarded(self.new, is).contains(it))
             || (self.old.on_reject(was) != OnReject::Line
                 && self.new.on_reject(is) == OnReject::Line)
+            || old.element(was).extras().pays_for != new.element(is).extras().pays_for
             || matches!(pays, (Some(true), None) | (Some(true) | None, Some(false)))
     }
 

@@ -1,0 +1,134 @@
+//! A payment that the flow comes round to is made once, or once for each value of `paysFor`.
+
+use engine::Measure;
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+use crate::setbacks::PAID;
+
+const BACK: &str = "user b who=bob -> x\nxor x -> a [= more], e default\nend e";
+
+/// A request for the first item that Mia has approved.
+fn approved(rest: &str, called: &str) -> Family {
+    let mut family = Family::start(&format!("start s -> a\nuser a who=mia -> {rest}"), called);
+    family.members[0].may_stop = true;
+    family.caller("complete a user=mia $n=1 $urgent=false");
+    family
+}
+
+fn next_round(values: &str) -> String {
+    format!("complete b user=bob $more=true {values}; complete a user=mia")
+}
+
+#[test]
+fn no_way_back_pays_again() {
+    for (back, acts) in [
+        (BACK, "complete b user=bob $more=true"),
+        ("user b who=bob -> e\nboundary t on=b duration=PT1H -> a\nend e", "wait 3600000"),
+        ("user b who=bob -> e\nboundary t on=b message=m -> a\nend e", "message t"),
+        (
+            "user b who=bob -> x\nxor x -> a [= decision = \"query\"], e default\nend e",
+            "complete b user=bob decision=query",
+        ),
+    ] {
+        for (step, pays) in
+            [("job pay", "complete-job pay"), ("user pay who=tom", "complete pay user=tom")]
+        {
+            for marks in ["pays=true", "pays=true paysFor=n"] {
+                let mut family = approved(&format!("pay\n{step} {marks} -> b\n{back}"), IDLE);
+                family.caller(&format!("{pays}; {acts}; complete a user=mia"));
+                says(&family.state(), PAID);
+            }
+        }
+    }
+}
+
+#[test]
+fn each_item_is_paid_once() {
+    for (step, pays) in [
+        ("job pay", "complete-job pay"),
+        ("user pay who=tom +guarded=amount", "complete pay user=tom"),
+    ] {
+        for (third, is_paid) in [("3", true), ("1", false), ("2.0", false), ("null", false)] {
+            let mut family =
+                approved(&format!("pay\n{step} pays=true paysFor=n -> b\n{BACK}"), IDLE);
+            family.caller(&format!("{pays}; {}; {pays}", next_round("$n=2")));
+            family.caller(&next_round(&format!("$n={third}")));
+            assert_eq!(family.state() == "pay", is_paid, "{step}, {third}");
+        }
+    }
+}
+
+#[test]
+fn an_item_can_be_a_member() {
+    let process = format!("b\njob pay pays=true paysFor=bill.number -> b\n{BACK}")
+        .replace("x -> a [", "x -> pay [");
+    let bill = |number: u32, note: u32| {
+        format!("complete b user=bob $more=true $bill={{\"number\":{number},\"note\":{note}}}")
+    };
+    let mut family = approved(&process, IDLE);
+    family.caller(&format!("{}; complete-job pay; {}; complete-job pay", bill(1, 1), bill(2, 1)));
+    family.caller(&bill(2, 2));
+    says(&family.state(), PAID);
+}
+
+#[test]
+fn another_step_does_not_pay_the_same_item() {
+    let process = format!(
+        "y\nxor y -> bank [= urgent], pay default\njob bank pays=true -> b\njob pay pays=true paysFor=n -> b\n{BACK}"
+    );
+    for (values, is_paid) in [("$urgent=true", false), ("$urgent=true $n=2", true)] {
+        let mut family = approved(&process, IDLE);
+        family.caller(&format!("complete-job pay; {}", next_round(values)));
+        assert_eq!(family.state() == "bank", is_paid, "{values}");
+    }
+}
+
+#[test]
+fn a_skip_frees_one_payment() {
+    let process = format!("pay\njob pay pays=true -> fee\njob fee pays=true -> b\n{BACK}");
+    let mut family = approved(&process, IDLE);
+    family.caller(&format!("complete-job pay; complete-job fee; {}", next_round("")));
+    for step in ["pay", "fee"] {
+        says(&family.state(), PAID);
+        family.caller(&format!("mend #{} skip user=root groups=admin", family.incident()));
+        family.caller(&format!("complete-job {step}"));
+    }
+    assert_eq!(family.state(), "b");
+}
+
+#[test]
+fn a_call_pays_each_item_once() {
+    let called = "start s -> pay\njob pay pays=true paysFor=n -> e\nend e";
+    for (values, stops) in [("$n=2", false), ("", true)] {
+        let mut family = approved(&format!("c\nCALL\nflow c -> b\n{BACK}"), called);
+        family.child("complete-job pay");
+        family.caller(&next_round(values));
+        assert_eq!(family.members[2].instance.incidents().len(), usize::from(stops), "{values}");
+    }
+}
+
+#[test]
+fn a_second_token_or_event_finds_the_open_payment() {
+    for (process, acts) in [
+        ("f\nand f -> pay, b\nuser b who=bob -> pay", "complete b user=bob"),
+        ("b\nuser b who=bob -> e\nboundary m on=b message=m keep -> pay", "message m; message m"),
+    ] {
+        let mut family = approved(&format!("{process}\njob pay pays=true -> e\nend e"), IDLE);
+        family.caller(acts);
+        says(&family.state(), PAID);
+        assert_eq!(family.members[0].instance.activities().sum(Measure::Jobs), 1);
+    }
+}
+
+#[test]
+fn a_loop_before_or_beside_a_payment_stops_no_other() {
+    let process = "f\nand f -> pay, b\njob pay pays=true -> j\nuser b who=bob -> x
+        xor x -> b [= more], j default\nand j -> rest\njob rest pays=true -> e\nend e";
+    let mut family = approved(process, IDLE);
+    family.caller(
+        "complete-job pay; complete b user=bob $more=true; complete b user=bob $more=false",
+    );
+    assert_eq!(family.state(), "rest");
+}
