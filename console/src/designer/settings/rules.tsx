@@ -10,11 +10,12 @@ import type { Attributes, Card, Process } from '../file/cards';
 import { useCompanyRules } from '../proof/company-rules';
 import { RuleVerdict } from '../proof/verdict';
 import { say } from '../sentence';
-import { subjectsOf } from './names';
-import { isTrue, listOf, oneOf, type Line, type Section, type Sheet, type Spot, type Wanted } from './sheet';
+import { fieldChooser, subjectsOf } from './names';
+import { isTrue, listOf, oneOf, rareList, type Line, type Section, type Sheet, type Spot, type Wanted } from './sheet';
 
 const RULE = 'quorate:rule';
 const PAYS = 'quorate:pays';
+const PAYS_FOR = 'quorate:paysFor';
 
 /** A rule reads no decision. */
 const askable = (process: Process) => subjectsOf(process).filter(it => !/^decisions?(\.|$)/.test(it.name));
@@ -101,7 +102,7 @@ export function CompanyRules({ process }: { process: Process }) {
 }
 
 /** A person's task pays only if the file says so. Work that goes out may pay unless the file says that it doesn't. */
-export function paymentSections({ own, card }: Sheet): Section[] {
+export function paymentSections({ own, card, process }: Sheet): Section[] {
   const { kind } = card as Card;
   if (!['ask', 'auto', 'send', 'call'].includes(kind) && !own.has(PAYS)) return [];
   const goesOut = kind === 'auto' || kind === 'send';
@@ -115,10 +116,12 @@ export function paymentSections({ own, card }: Sheet): Section[] {
       ? [['false', t('pays nothing, and need not wait', '不是付款，可以先执行')] as [string, string]]
       : []),
   ]);
-  return [
-    {
-      title,
-      lines: [{ topic: title, says: say('This step {0}', '这个环节{0}', word), isUsual: !own.get(PAYS), isRare: true }],
-    },
+  const lines: Line[] = [
+    { topic: title, says: say('This step {0}', '这个环节{0}', word), isUsual: !own.get(PAYS), isRare: true },
   ];
+  if (isTrue(own.get(PAYS)) || own.has(PAYS_FOR)) {
+    const fields = { ...fieldChooser(process), none: t('request', '申请') };
+    lines.push(rareList(own, PAYS_FOR, t('Instalments', '分期付款'), ['It pays once for each {0}', '每个{0}只付款一次'], fields));
+  }
+  return [{ title, lines }];
 }
