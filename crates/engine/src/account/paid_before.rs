@@ -44,9 +44,9 @@ pub(super) fn before_payment(
         calls::in_caller(ctx, read).unwrap_or_default()
     }
     let repeated = rounds::repeated_by(ctx, branch);
-    let hint = match repeated.is_empty() || !ctx.element(payment).extras().pays_for.is_empty() {
+    let hint = match repeated.is_empty() {
         true => "",
-        false => " (a file that pays for something else in each round names that in paysFor)",
+        false => " (a step that pays for something else each time must name that in paysFor)",
     };
     let earlier = repeated.into_iter().chain(broken_off(ctx, branch));
     let (earlier, since): (Vec<_>, Vec<_>) = earlier.unzip();

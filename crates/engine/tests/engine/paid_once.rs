@@ -132,3 +132,38 @@ fn a_loop_before_or_beside_a_payment_stops_no_other() {
     );
     assert_eq!(family.state(), "rest");
 }
+
+#[test]
+fn two_steps_pay_for_each_item() {
+    let steps = "job pay pays=true paysFor=n -> fee\njob fee pays=true paysFor=n";
+    for body in [
+        format!("pay\n{steps} -> b"),
+        format!("p\nsub p -> b {{\nstart ps -> pay\n{steps} -> pe\nend pe\n}}"),
+    ] {
+        let mut family = approved(&format!("{body}\n{BACK}"), IDLE);
+        for n in 2..5 {
+            family.caller(&format!(
+                "complete-job pay; complete-job fee; {}",
+                next_round(&format!("$n={n}"))
+            ));
+        }
+        family.caller(&format!("complete-job pay; complete-job fee; {}", next_round("")));
+        says(&family.state(), PAID);
+    }
+}
+
+#[test]
+fn an_item_that_a_list_has_twice_is_paid_once() {
+    for (list, sequential, stops) in
+        [("[1,2]", true, 0), ("[1,\"1\"]", true, 1), ("[1,2]", false, 0), ("[2,2]", false, 1)]
+    {
+        let process = format!(
+            "b\nuser b who=bob -> pay\n<serviceTask id=\"pay\" quorate:jobType=\"pay\" quorate:pays=\"true\" quorate:paysFor=\"bill\">\
+            <multiInstanceLoopCharacteristics isSequential=\"{sequential}\" camunda:collection=\"bills\" \
+            camunda:elementVariable=\"bill\"/></serviceTask>\nflow pay -> e\nend e"
+        );
+        let mut family = approved(&process, IDLE);
+        family.caller(&format!("complete b user=bob $bills={list}; complete-job pay"));
+        assert_eq!(family.members[0].instance.incidents().len(), stops, "{list}");
+    }
+}

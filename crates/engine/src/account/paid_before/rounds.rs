@@ -12,11 +12,14 @@ use crate::account::{called, calls, choices, pays, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::GuardedKept;
-use crate::instance::{ActivityState, Instance, Place, Visit, kept};
+use crate::instance::{Activity, ActivityState, Instance, Place, Visit, kept};
 use crate::key::LocalId;
 
 /// Marks the values of `paysFor` among those that a visit keeps. No variable begins so.
 const ITEM: &str = "paid for ";
+
+/// An element, and the run for an item that it is in.
+type Site = (ElementIndex, Option<LocalId>);
 
 /// What was paid at one visit, or is being paid.
 struct Payment {
@@ -25,6 +28,8 @@ struct Payment {
     item: Vec<(String, Value)>,
     /// True if the flow has been at a place on its way again.
     is_behind_round: bool,
+    /// True if it was made in a run beside that of the payment which is due.
+    is_beside: bool,
     /// The revision of the visit.
     gave: u64,
 }
@@ -46,23 +51,29 @@ pub(crate) fn kept_item(visit: &Visit) -> impl Iterator<Item = (&Arc<str>, &Valu
 
 /// The nodes whose payments that of a branch would repeat, each with the revision from which a waiver counts.
 pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
-    fn of_callers(ctx: &Ctx<'_>) -> Vec<Payment> {
-        let read =
-            |it: &Ctx<'_>, branch| before(it, Some(branch)).into_iter().chain(of_callers(it));
-        calls::in_caller(ctx, |it, call| read(it, call.branch).collect()).unwrap_or_default()
+    fn of_callers(ctx: &Ctx<'_>, with_runs: bool) -> Vec<Payment> {
+        let read = |it: &Ctx<'_>, call: &Activity| {
+            Vec::from_iter(
+                before(it, Some(call.branch), with_runs)
+                    .into_iter()
+                    .chain(of_callers(it, with_runs)),
+            )
+        };
+        calls::in_caller(ctx, read).unwrap_or_default()
     }
     let Some(here) = ctx.state().branch(branch).path.last() else { return Vec::new() };
-    let own = before(ctx, Some(branch));
+    let with_runs = !ctx.element(here.element).extras().pays_for.is_empty();
+    let own = before(ctx, Some(branch), with_runs);
     // A skip frees one payment, so it must be newer than the last.
     let since = own.iter().map(|it| it.gave).max().unwrap_or_default();
-    let all = own.into_iter().chain(of_callers(ctx));
+    let all = own.into_iter().chain(of_callers(ctx, with_runs));
     let repeated = all.filter(|it| is_repeated(ctx, (branch, Some(here.element)), it));
     repeated.map(|it| (it.nodes, since)).collect()
 }
 
 /// The nodes of the newest payment, if another would repeat that.
 pub(super) fn left_at_end(ctx: &Ctx<'_>) -> Vec<String> {
-    let newest = before(ctx, None).into_iter().max_by_key(|it| it.gave);
+    let newest = before(ctx, None, false).into_iter().max_by_key(|it| it.gave);
     let left = newest.filter(|it| is_repeated(ctx, (Instance::ROOT_BRANCH, None), it));
     left.map_or(Vec::new(), |it| it.nodes)
 }
@@ -74,10 +85,12 @@ fn is_repeated(ctx: &Ctx<'_>, at: (LocalId, Option<ElementIndex>), earlier: &Pay
     let is_other = |(name, paid): &(String, Value)| {
         value(ctx, at.0, name).map_or(!own.contains(&name), |now| now != *paid)
     };
-    earlier.is_behind_round && !earlier.item.iter().any(is_other)
+    let is_same_step = at.1.is_some_and(|it| earlier.nodes.contains(&ctx.element(it).id));
+    let may_be_same = if earlier.is_beside { is_same_step } else { earlier.is_behind_round };
+    may_be_same && !earlier.item.iter().any(is_other)
 }
 
-/// A variable or its member as a branch sees it, or else its caller. Equal numbers give equal values.
+/// A variable or its member as a branch sees it, or else its caller. A number and its digits are the same.
 fn value(ctx: &Ctx<'_>, branch: LocalId, path: &str) -> Option<Value> {
     let mut parts = path.split('.');
     let Some(whole) = ctx.state().variable(branch, parts.next()?) else {
@@ -87,49 +100,63 @@ fn value(ctx: &Ctx<'_>, branch: LocalId, path: &str) -> Option<Value> {
         Value::Context(members) => members.get(name),
         _ => None,
     });
-    found.filter(|it| **it != Value::Null).map(|it| kept(&it.canonical()))
+    let plain = match found?.canonical() {
+        Value::Null => return None,
+        Value::Number(number) => Value::from(number.to_string().as_str()),
+        Value::String(text) => Value::from(Some(text.trim()).filter(|it| !it.is_empty())?),
+        other => other,
+    };
+    Some(kept(&plain))
 }
 
-/// The payments that stand, also in calls, without that of a branch and those of the runs beside it.
-fn before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Payment> {
+/// The payments that stand, also in calls, without that of a branch.
+fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     if !ctx.model.has_calls() && choices::all(ctx).all(|it| !pays(ctx.element(it))) {
         return Vec::new();
     }
-    let is_own =
-        |it: &Spot| Some(it.branch) == to && it.index + 1 == state.branch(it.branch).path.len();
-    let mut way = way_for(ctx, to);
-    let place = |it: Spot| {
-        let run = way::runs_around(definition, state, it.branch).first().copied();
-        (it.visit(state).element, run)
-    };
+    let way = way_for(ctx, to.filter(|_| !with_runs));
     let mut newest = BTreeMap::new();
     for spot in &way {
-        let number = newest.entry(place(*spot)).or_default();
+        let number = newest.entry(site(ctx, *spot)).or_default();
         *number = spot.visit(state).number.max(*number);
     }
-    let is_behind_round = |paid: Spot| {
-        let mut own = BTreeMap::new();
-        let earlier = |it: Spot| (0..=it.index).rev().map(move |index| Spot { index, ..it });
-        // The first visit of an element that this meets is the last on the way.
-        way::outwards(state, paid).flat_map(earlier).any(|it| {
-            let place = place(it);
-            newest.get(&place) > Some(own.entry(place).or_insert(it.visit(state).number))
-        })
-    };
-    way.retain(|it| !is_own(it));
-    let found = way.into_iter().flat_map(|spot| {
+    let is_own =
+        |it: &Spot| Some(it.branch) == to && it.index + 1 == state.branch(it.branch).path.len();
+    let found = way.into_iter().filter(|it| !is_own(it)).flat_map(|spot| {
         let mut made = made_at(ctx, spot);
-        let is_behind_round = !made.is_empty() && is_behind_round(spot);
         for it in &mut made {
             let item = way::outwards(state, spot).flat_map(|it| kept_item(it.visit(state)));
             it.item.extend(item.map(|it| (it.0[ITEM.len()..].to_owned(), it.1.clone())));
-            it.is_behind_round |= is_behind_round;
+            it.is_behind_round |= has_come_round(ctx, spot, &newest);
+            it.is_beside = to.is_some_and(|to| way::are_apart(definition, state, to, spot.branch));
             it.gave = spot.visit(state).gave;
         }
         made
     });
     found.collect()
+}
+
+fn site(ctx: &Ctx<'_>, spot: Spot) -> Site {
+    let runs = way::runs_around(ctx.model.definition(), ctx.state(), spot.branch);
+    (spot.visit(ctx.state()).element, runs.first().copied())
+}
+
+/// True if a place on the way to a visit has a newer visit. Earlier rounds are no part of that way.
+fn has_come_round(ctx: &Ctx<'_>, paid: Spot, newest: &BTreeMap<Site, u32>) -> bool {
+    let is_older = |it: Spot| newest.get(&site(ctx, it)) > Some(&it.visit(ctx.state()).number);
+    if is_older(paid) {
+        return true;
+    }
+    let earlier = |it: Spot| (0..=it.index).rev().map(move |index| Spot { index, ..it });
+    let backwards = Vec::from_iter(way::outwards(ctx.state(), paid).flat_map(earlier));
+    // The newest and the oldest visit of each place.
+    let mut visits = BTreeMap::new();
+    for (at, spot) in backwards.iter().enumerate() {
+        visits.entry(site(ctx, *spot)).or_insert((*spot, at)).1 = at;
+    }
+    let from = |at: usize| backwards.get(at).map(|it| visits[&site(ctx, *it)]);
+    std::iter::successors(from(0), |it| from(it.1 + 1)).any(|it| is_older(it.0))
 }
 
 /// The payments in the instances that a visit has called, or else its own.
@@ -144,11 +171,17 @@ fn made_at(ctx: &Ctx<'_>, spot: Spot) -> Vec<Payment> {
     if nodes.is_empty() {
         return Vec::new();
     }
-    let inside = |it: &_| called::inside(ctx, *it, |there| before(there, None));
+    let inside = |it: &_| called::inside(ctx, *it, |there| before(there, None, false));
     let mut found =
         Vec::from_iter(record.into_iter().flat_map(children).filter_map(inside).flatten());
     if found.is_empty() {
-        found.push(Payment { nodes, item: Vec::new(), is_behind_round: false, gave: 0 });
+        found.push(Payment {
+            nodes,
+            item: Vec::new(),
+            is_behind_round: false,
+            is_beside: false,
+            gave: 0,
+        });
     }
     found
 }
