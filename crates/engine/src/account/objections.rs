@@ -23,7 +23,7 @@ pub(super) fn undoer(vote: &Transition) -> Option<&str> {
 
 /// The refusals at a node that people have undone since the last new submit, also in earlier instances of this call.
 /// Each lasts until its person or the whole node decides again.
-pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
+pub(crate) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
     unanswered(ctx, node, |it| refuses(it) && undoer(it).is_some())
 }
 

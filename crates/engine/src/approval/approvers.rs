@@ -236,8 +236,18 @@ fn why_needed(ctx: &Ctx<'_>, id: LocalId, after: &Task) -> Option<&'static str> 
         voters.participants.retain(|it| it.part != ParticipantPart::Lead);
         !has_all_places(ctx, (open.branch, open.element), &voters, (after, VotePart::Voter))
     };
+    // Whom a cashier has added only approves.
+    let lacks_payer = || {
+        let may_pay =
+            |it: &Arc<WorkItem>| it.added.is_none() && !matches!(it.state, ItemState::Closed(_));
+        ctx.element(open.element).extras().pays == Some(true)
+            && task.items.values().any(may_pay)
+            && !after.items.values().any(may_pay)
+    };
     if !vote::has_voice(rules, after) {
         Some("is the last one who could decide")
+    } else if lacks_payer() {
+        Some("is the only one who could pay; reassign the work instead")
     } else if !vote::can_pass(rules, after) {
         Some("is needed: without it the vote could not pass any more")
     } else if vote::counting_part(rules, task) != vote::counting_part(rules, after)

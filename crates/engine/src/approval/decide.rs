@@ -164,7 +164,7 @@ pub(crate) fn return_vote(
 ) -> ReturnVote {
     let (id, _) = ctx.state().item(item).expect("the caller has found it");
     let (task, rules) = task_and_rules(ctx, id).expect("a work item is of an open task");
-    // No colleague makes up for a signature, or answers a reject that a change has voided.
+    // No colleague makes up for a signature, or answers a reject that was voided.
     let is_needed = || {
         (rules.mode == Mode::All && words::signs_approvals(rules))
             || super::lost_refusals::has_rejected(ctx, id, &operator.user)

@@ -41,10 +41,14 @@ fn objectors(ctx: &Ctx<'_>, task: LocalId, counts: Objection) -> BTreeSet<String
     objectors
 }
 
-/// True for one of those who have lost a reject.
+/// True for one of those whose reject a change, a return or a line back has left unanswered.
 pub(super) fn has_rejected(ctx: &Ctx<'_>, task: LocalId, person: &str) -> bool {
     let rejects: Objection = |_, _, it| refuses(it) && it.decision.as_deref() != Some(RETURN);
+    let node = ctx.state().activities()[&task].element;
+    let is_own = |it: &Transition| it.operator == person && rejects(ctx, node, it);
     objectors(ctx, task, rejects).contains(person)
+        || objections::unanswered_at(ctx, node).iter().any(is_own)
+        || objections::before_line_back(ctx, node).contains(person)
 }
 
 /// Those who have lost any objection at a node whose task is about to open.

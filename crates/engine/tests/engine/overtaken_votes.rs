@@ -151,3 +151,17 @@ fn a_reject_that_only_lines_read_keeps_no_added_approver() {
     family.caller("complete m user=max; complete a user=cfo");
     assert_eq!(family.state(), "z");
 }
+
+#[test]
+fn the_last_submitter_overrules_nobody_whose_reject_has_led_back() {
+    let all = "user b who=bob,cy +mode=all back.strategy=last_submitter";
+    for node in [
+        format!("{all} +onReject=previous -> e"),
+        format!("{all} -> x\nxor x -> a [= decision = \"reject\"], e default"),
+    ] {
+        let mut family =
+            Family::start(&format!("start s -> a\nuser a who=mia -> b\n{node}\nend e"), IDLE);
+        family.caller("complete a user=mia; complete b user=cy decision=reject; complete a user=mia; return b user=cy to=a");
+        assert_eq!(family.state(), "a", "{node}");
+    }
+}

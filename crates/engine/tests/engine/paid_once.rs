@@ -167,3 +167,24 @@ fn an_item_that_a_list_has_twice_is_paid_once() {
         assert_eq!(family.members[0].instance.incidents().len(), stops, "{list}");
     }
 }
+
+#[test]
+fn a_worker_fetches_invoices_until_there_is_none() {
+    let process = "start s -> f\njob f -> x\nxor x -> a [= more], e default
+        user a who=cfo +guarded=amount -> pay\njob pay pays=true paysFor=n -> f\nend e";
+    let mut family = Family::start(process, IDLE);
+    for n in 1..4 {
+        family.caller(&format!(
+            "complete-job f $more=true $n={n} $amount={n}; complete a user=cfo; complete-job pay"
+        ));
+    }
+    family.caller("complete-job f $more=false");
+    assert_eq!(family.state(), "completed e");
+}
+
+#[test]
+fn nobody_removes_the_only_cashier_beside_an_added_approver() {
+    let mut family = approved("pay\nuser pay who=tom pays=true -> e\nend e", IDLE);
+    let acts = "add pay user=tom who=law at=parallel; remove pay user=root groups=admin who=tom";
+    says(&family.caller(acts), "reassign the work");
+}

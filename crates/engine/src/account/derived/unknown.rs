@@ -4,6 +4,7 @@
 //! variables. An expression counts as such a step unless it is known to be followed or harmless, so a new kind
 //! of element stops a request instead of letting it pass.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Expression, SubProcessKind, Text, Trigger};
@@ -43,12 +44,14 @@ impl Walk<'_, '_> {
             self.judge_thrown(step, &cause, false);
         }
         let mut made = self.may_have_set(step, &cause);
-        let mut anew = None;
+        let mut anew = BTreeSet::new();
         if has_later_visit(ctx, step.visit) {
             made.clear();
-            anew = ctx.state().effects().get((element, ctx.state().visits(element)));
+            let later = step.visit.number + 1..=ctx.state().visits(element);
+            let later = later.filter_map(|it| ctx.state().effects().get((element, it)));
+            anew.extend(later.flat_map(|it| &it.answered));
         }
-        let kept = answered.filter(|name| anew.is_none_or(|it| !it.answered.contains(*name)));
+        let kept = answered.filter(|name| !anew.contains(name));
         made.extend(kept.map(|name| cause.may_make(name, step.until)));
         made
     }
