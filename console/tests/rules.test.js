@@ -153,3 +153,19 @@ test('rules are chosen as sentences, and a stopped request is asked for or waive
   await chinese.emulateMedia({ media: 'print' });
   await sees(chinese.locator('article'), /免除了一条规则：.*电话已确认/);
 });
+
+test('a step that pays can say what tells its instalments apart', async t => {
+  const server = await company();
+  await makeDraft(server, 'payment-request', templateFile('payment.bpmn'));
+  const page = await server.open(t, '/designer/payment-request/flow', { user: 'dora' });
+  await page.click('[data-id=pay]');
+  await button(page, 'Add to: Payment').click();
+  await page.getByRole('menuitem', { name: 'Instalments' }).click();
+  await page.getByRole('button', { name: /^Instalments/ }).click();
+  await page.getByRole('option', { name: 'Due date' }).click();
+  await page.keyboard.press('Escape');
+  await sees(page, 'It pays once for each Due date');
+  await look(page, 'instalments');
+  const written = /quorate:paysFor="due"/;
+  await until('the file names it', async () => written.test(await savedFile(server, page, 'payment-request')));
+});

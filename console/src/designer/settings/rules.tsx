@@ -121,7 +121,9 @@ export function paymentSections({ own, card, process }: Sheet): Section[] {
   ];
   if (isTrue(own.get(PAYS)) || own.has(PAYS_FOR)) {
     const fields = { ...fieldChooser(process), none: t('request', '申请') };
-    lines.push(rareList(own, PAYS_FOR, t('Instalments', '分期付款'), ['It pays once for each {0}', '每个{0}只付款一次'], fields));
+    lines.push(
+      rareList(own, PAYS_FOR, t('Instalments', '分期付款'), ['It pays once for each {0}', '每个{0}只付款一次'], fields),
+    );
   }
   return [{ title, lines }];
 }
