@@ -191,6 +191,7 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
   ),
   'expression-invalid': wrongExpression,
   'variable-unknown': readsUnknown,
+  'payment-invalid': t('Only a step that pays can name its instalments.', '只有付款环节才能设置分期付款。'),
   'rule-invalid': t('A rule is not complete. Choose who approves.', '有一条规则不完整，请选择审批人。'),
   'rule-doubtful': doubtsRule,
   'company-rule-escaped': ({ names: [id] }) =>

@@ -67,7 +67,7 @@ fn pays<'a>(context: &mut Context<'a>, (node, spot): At<'a>, tag: &str) -> Optio
     let here = spot.at(found.position);
     if is_gateway(tag) || matches!(tag, "startEvent" | "boundaryEvent") {
         let message = format!("A {tag} does no work, so it can't say pays.");
-        context.report(rules::RULE_INVALID, here, message, "Put it on the step that pays.");
+        context.report(rules::PAYMENT_INVALID, here, message, "Put it on the step that pays.");
     }
     Some(context.boolean(here, "pays", Some(found.value), false))
 }
@@ -82,11 +82,11 @@ fn pays_for<'a>(
     let names = Vec::from_iter(split_names(found.value).map(str::to_owned));
     if pays != Some(true) {
         let message = "paysFor is on a step that does not say that it pays.".to_owned();
-        context.report(rules::RULE_INVALID, here, message, "Add quorate:pays=\"true\".");
+        context.report(rules::PAYMENT_INVALID, here, message, "Add quorate:pays=\"true\".");
     } else if names.is_empty() || !names.iter().flat_map(|it| it.split('.')).all(is_name) {
         let message = "paysFor takes names of variables, and no expression.".to_owned();
         let hint = "Write a list such as \"instalment\" or \"supplier, invoice.number\".";
-        context.report(rules::RULE_INVALID, here, message, hint);
+        context.report(rules::PAYMENT_INVALID, here, message, hint);
     }
     names
 }

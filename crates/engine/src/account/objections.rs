@@ -23,7 +23,7 @@ pub(super) fn undoer(vote: &Transition) -> Option<&str> {
 
 /// The refusals at a node that people have undone since the last new submit, also in earlier instances of this call.
 /// Each lasts until its person or the whole node decides again.
-pub(crate) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
+pub(super) fn unanswered_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
     unanswered(ctx, node, |it| refuses(it) && undoer(it).is_some())
 }
 
@@ -122,7 +122,8 @@ fn finished_at(state: &Instance, node: ElementIndex) -> Option<u64> {
     finished.map(|it| it.gave).max()
 }
 
-fn unanswered(
+/// The decisions at a node that count, until their person or the whole node decides again, or a new submit comes.
+pub(crate) fn unanswered(
     ctx: &Ctx<'_>,
     node: ElementIndex,
     counts: impl Fn(&Transition) -> bool,

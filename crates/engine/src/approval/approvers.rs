@@ -13,7 +13,7 @@ use bpmn::{Approval, ParticipantPart};
 use super::absent_holder::is_vacant;
 use super::decide::{change_item, go_on, take_turns, task_and_rules};
 use super::delegation::check_owner;
-use super::lost_refusals::was_refused_in;
+use super::lost_refusals::was_objected_in;
 use super::permissions::check_person;
 use super::vote;
 use crate::account::waivers::WAIVED;
@@ -202,8 +202,8 @@ pub(crate) fn remove_approver(
                     "was added by somebody else, who can remove it, or an administrator",
                 );
             }
-            Some(_) if was_refused_in(ctx, id, item) => {
-                return refuse("has rejected before; only an administrator removes them");
+            Some(_) if was_objected_in(ctx, id, item) => {
+                return refuse("has objected before; only an administrator removes them");
             }
             Some(_) => {}
         }

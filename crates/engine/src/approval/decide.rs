@@ -164,10 +164,10 @@ pub(crate) fn return_vote(
 ) -> ReturnVote {
     let (id, _) = ctx.state().item(item).expect("the caller has found it");
     let (task, rules) = task_and_rules(ctx, id).expect("a work item is of an open task");
-    // No colleague makes up for a signature, or answers a reject that was voided.
+    // No colleague makes up for a signature, or answers an objection that was voided.
     let is_needed = || {
         (rules.mode == Mode::All && words::signs_approvals(rules))
-            || super::lost_refusals::has_rejected(ctx, id, &operator.user)
+            || super::lost_refusals::has_objected(ctx, id, &operator.user)
     };
     if !vote::keeps_returns(rules) || vote::is_last(rules, task, item) || is_needed() {
         return ReturnVote::Effective;

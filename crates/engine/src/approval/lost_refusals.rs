@@ -41,13 +41,15 @@ fn objectors(ctx: &Ctx<'_>, task: LocalId, counts: Objection) -> BTreeSet<String
     objectors
 }
 
-/// True for one of those whose reject a change, a return or a line back has left unanswered.
-pub(super) fn has_rejected(ctx: &Ctx<'_>, task: LocalId, person: &str) -> bool {
-    let rejects: Objection = |_, _, it| refuses(it) && it.decision.as_deref() != Some(RETURN);
+/// True for one of those whose reject or word a change, a return or a line back has left unanswered.
+pub(super) fn has_objected(ctx: &Ctx<'_>, task: LocalId, person: &str) -> bool {
+    let counts: Objection =
+        |ctx, node, it| objects(ctx, node, it) && it.decision.as_deref() != Some(RETURN);
     let node = ctx.state().activities()[&task].element;
-    let is_own = |it: &Transition| it.operator == person && rejects(ctx, node, it);
-    objectors(ctx, task, rejects).contains(person)
-        || objections::unanswered_at(ctx, node).iter().any(is_own)
+    let is_own =
+        |it: &Transition| it.operator == person && it.undone.is_some() && counts(ctx, node, it);
+    objectors(ctx, task, counts).contains(person)
+        || !objections::unanswered(ctx, node, is_own).is_empty()
         || objections::before_line_back(ctx, node).contains(person)
 }
 
@@ -173,9 +175,9 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
             && is_refusal(&word_of(ctx, id)))
 }
 
-/// True if the last word in the place of a work item is a refusal: whoever had it, and in whatever
+/// True if the last word in the place of a work item is an objection: whoever had it, and in whatever
 /// round. Other runs do not count.
-pub(super) fn was_refused_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> bool {
+pub(super) fn was_objected_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> bool {
     let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
     let Some((_, found)) = state.item(item) else { return false };
     let own = [found.person(), found.meant_for()].into_iter().flatten();
@@ -188,10 +190,9 @@ pub(super) fn was_refused_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> boo
     let mut said = state.decisions().iter().filter(|it| {
         it.element == open.element && people.contains(it.operator.as_str()) && !is_retracted(it)
     });
-    said.rfind(|it| it.undone.is_some() || is_on_path(it)).is_some_and(refuses)
-        || objectors(ctx, task, |_, _, it| refuses(it))
-            .iter()
-            .any(|it| people.contains(it.as_str()))
+    said.rfind(|it| it.undone.is_some() || is_on_path(it))
+        .is_some_and(|it| objects(ctx, open.element, it))
+        || objectors(ctx, task, objects).iter().any(|it| people.contains(it.as_str()))
 }
 
 /// The pending work items that stand for a lost refusal. Other items stand in for an objector who has none, unless

@@ -165,3 +165,15 @@ fn the_last_submitter_overrules_nobody_whose_reject_has_led_back() {
         assert_eq!(family.state(), "a", "{node}");
     }
 }
+
+#[test]
+fn an_added_approver_whose_word_was_voided_is_not_removed() {
+    let process = "start s -> a\nuser a who=ann +guarded=amount +words=escalate -> x
+        xor x -> g [= decision = \"escalate\"], e default\nuser g who=cfo -> e\nend e";
+    for voids in ["complete a user=ann $amount=900", "complete a user=ann; return g user=cfo to=a"]
+    {
+        let mut family = Family::start(process, IDLE);
+        family.caller("add a user=ann who=tax at=before; complete a user=tax decision=escalate");
+        says(&family.caller(&format!("{voids}; remove a user=ann who=tax")), "has objected");
+    }
+}
