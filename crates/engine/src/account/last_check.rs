@@ -10,9 +10,9 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
 use super::recount::Retry;
 use super::{
-    Entry, Point, called, calls, can_approve, combined, copies, debts, dropped, earlier_rounds,
-    elsewhere, handed_in, interrupted, jumped_over, kept_branches, levels, locals, lost_events,
-    open_work, paid_before, pays, recount, refusals, rests, tokens, tried_payments,
+    Entry, Point, called, calls, can_approve, choices, combined, copies, debts, dropped,
+    earlier_rounds, elsewhere, handed_in, interrupted, jumped_over, kept_branches, levels, locals,
+    lost_events, open_work, paid_before, pays, recount, refusals, rests, tokens, tried_payments,
     unfinished_calls, waivers, way,
 };
 use crate::back::{self, Spot};
@@ -178,6 +178,8 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
         || (state.parent().is_none()
             && !has_waiver
             && !ctx.model.has_guarded_copies()
+            && !paid_before::rounds::may_have_other_item(ctx, before)
+            && !has_chosen_twice(ctx)
             && rests::outdated(ctx, None).is_empty())
     {
         return Vec::new();
@@ -191,6 +193,14 @@ fn with_other_values(ctx: &Ctx<'_>, before: &Instance) -> Vec<open_work::Work> {
         is_work && before.job(**id).is_some() && super::goes_out(&ctx.element(it.element).kind)
     });
     jobs.map(|(id, it)| (*id, it.branch, it.element)).chain(open_work::cashiers(ctx)).collect()
+}
+
+/// True if a later token may have chosen anew, which hides that the choice of an earlier one is outdated.
+fn has_chosen_twice(ctx: &Ctx<'_>) -> bool {
+    let is_in_runs = |at| ctx.model.around(at).any(|it| ctx.element(it).extras().repeat.is_some());
+    ctx.state().branches().len() > 1
+        && rests::may_be_outdated(ctx)
+        && choices::all(ctx).any(|it| ctx.state().visits(it) > 1 && !is_in_runs(it))
 }
 
 /// What keeps an instance without tokens from ending as approved at an element.

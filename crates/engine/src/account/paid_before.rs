@@ -43,6 +43,13 @@ pub(super) fn before_payment(
         };
         calls::in_caller(ctx, read).unwrap_or_default()
     }
+    if let Some((name, since)) = rounds::changed_item(ctx, branch) {
+        let reason =
+            format!("{name}, which says what is paid, has changed since this payment began");
+        if let Some(debt) = debt(ctx, (payment, since), reason) {
+            return Some(debt);
+        }
+    }
     let repeated = rounds::repeated_by(ctx, branch);
     let hint = match repeated.is_empty() {
         true => "",

@@ -200,8 +200,9 @@ pub(crate) fn keep_guarded(ctx: &mut Ctx<'_>, branch: LocalId) {
                 names.filter_map(|it| Some((it.clone(), state.variable(branch, it)?.clone()))),
             );
         }
-        let item = state.branch(branch).path.last().into_iter().flat_map(rounds::kept_item);
-        variables.extend(item.map(|it| (it.0.clone(), it.1.clone())));
+        let kept = state.branch(branch).path.last().and_then(|it| it.guarded.as_deref());
+        variables
+            .extend(kept.cloned().into_iter().flatten().filter(|it| rounds::is_of_item(&it.0)));
         ctx.emit(GuardedKept { branch, variables });
     }
 }

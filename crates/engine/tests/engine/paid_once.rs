@@ -188,3 +188,31 @@ fn nobody_removes_the_only_cashier_beside_an_added_approver() {
     let acts = "add pay user=tom who=law at=parallel; remove pay user=root groups=admin who=tom";
     says(&family.caller(acts), "reassign the work");
 }
+
+const INVOICES: &str =
+    "start s -> w\nuser w who=wil -> e\nend e\nboundary m on=w message=m keep -> x
+    xor x -> g [= amount > 100], pay default\nuser g who=cfo +guarded=amount -> pay";
+
+#[test]
+fn an_open_payment_pays_nothing_for_the_next_invoice() {
+    for (step, next, told) in [
+        ("job pay", "$amount=900", "amount has changed"),
+        ("job pay pays=true", "$amount=900", "amount has changed"),
+        ("user pay who=tom pays=true", "$amount=900", "amount has changed"),
+        ("job pay pays=true paysFor=n", "$n=2", "n, which says what is paid, has changed"),
+    ] {
+        let mut family = Family::start(&format!("{INVOICES}\n{step} -> e"), IDLE);
+        family.members[0].may_stop = true;
+        family.caller(&format!("message m $n=1; message m {next}"));
+        says(&family.state(), told);
+    }
+}
+
+#[test]
+fn a_call_that_an_incident_repeats_does_not_pay_again() {
+    let called = "start s -> pay\njob pay pays=true -> b\nuser b who=bob -> e\nend e";
+    let mut family = approved("c\nCALL\nflow c -> e\nend e", called);
+    family.child("complete-job pay; terminate user=root groups=admin reason=r");
+    family.caller(&format!("resolve #{}", family.incident()));
+    says(&family.members[2].instance.incidents().values().next().unwrap().message, PAID);
+}

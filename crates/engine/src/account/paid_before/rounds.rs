@@ -2,7 +2,6 @@
 //! one is a repeat. Only the file can say otherwise: `paysFor` names what is paid, and another value is another payment.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use bpmn::ElementIndex;
 use expr::Value;
@@ -44,9 +43,32 @@ pub(crate) fn keep_item(ctx: &mut Ctx<'_>, branch: LocalId, step: ElementIndex) 
     }
 }
 
-/// What was kept that way.
-pub(crate) fn kept_item(visit: &Visit) -> impl Iterator<Item = (&Arc<str>, &Value)> {
-    visit.guarded.iter().flat_map(|it| it.iter()).filter(|it| it.0.starts_with(ITEM))
+/// True for the name of such a value.
+pub(crate) fn is_of_item(name: &str) -> bool {
+    name.starts_with(ITEM)
+}
+
+fn kept_item(visit: &Visit) -> impl Iterator<Item = (&str, &Value)> {
+    let all = visit.guarded.iter().flat_map(|it| it.iter());
+    all.filter_map(|(name, value)| Some((name.strip_prefix(ITEM)?, value)))
+}
+
+/// False if a step has changed nothing that `paysFor` names.
+pub(crate) fn may_have_other_item(ctx: &Ctx<'_>, before: &Instance) -> bool {
+    let mut named = choices::all(ctx).flat_map(|it| &ctx.element(it).extras().pays_for);
+    named.any(|it| ctx.state().changed_at(variable_of(it)) > before.revision())
+}
+
+/// What `paysFor` names at the open step of a branch, if it has changed since that began, and when. The step would pay for
+/// something else than the flow has brought there.
+pub(super) fn changed_item<'c>(ctx: &'c Ctx<'_>, branch: LocalId) -> Option<(&'c str, u64)> {
+    let mut item = kept_item(ctx.state().branch(branch).path.last()?);
+    let (name, _) = item.find(|it| value(ctx, branch, it.0).as_ref() != Some(it.1))?;
+    Some((name, ctx.state().changed_at(variable_of(name))))
+}
+
+fn variable_of(path: &str) -> &str {
+    path.split_once('.').map_or(path, |it| it.0)
 }
 
 /// The nodes whose payments that of a branch would repeat, each with the revision from which a waiver counts.
@@ -123,11 +145,11 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
     }
     let is_own =
         |it: &Spot| Some(it.branch) == to && it.index + 1 == state.branch(it.branch).path.len();
-    let found = way.into_iter().filter(|it| !is_own(it)).flat_map(|spot| {
-        let mut made = made_at(ctx, spot);
+    let found = way.into_iter().flat_map(|spot| {
+        let mut made = if is_own(&spot) { of_ended_calls(ctx, spot) } else { made_at(ctx, spot) };
         for it in &mut made {
             let item = way::outwards(state, spot).flat_map(|it| kept_item(it.visit(state)));
-            it.item.extend(item.map(|it| (it.0[ITEM.len()..].to_owned(), it.1.clone())));
+            it.item.extend(item.map(|it| (it.0.to_owned(), it.1.clone())));
             it.is_behind_round |= has_come_round(ctx, spot, &newest);
             it.is_beside = to.is_some_and(|to| way::are_apart(definition, state, to, spot.branch));
             it.gave = spot.visit(state).gave;
@@ -184,6 +206,16 @@ fn made_at(ctx: &Ctx<'_>, spot: Spot) -> Vec<Payment> {
         });
     }
     found
+}
+
+/// Those of the instances that a visit has called before an incident led to another call.
+fn of_ended_calls(ctx: &Ctx<'_>, spot: Spot) -> Vec<Payment> {
+    let visit = spot.visit(ctx.state());
+    let record = ctx.state().effects().get((visit.element, visit.number));
+    let ended = |there: &Ctx<'_>| there.state().outcome().map(|_| before(there, None, false));
+    let called = record.into_iter().flat_map(children);
+    let found = called.filter_map(|it| called::inside(ctx, *it, ended)?).flatten();
+    found.map(|it| Payment { is_behind_round: true, ..it }).collect()
 }
 
 /// True if a person or a worker can do the work of a visit now.
