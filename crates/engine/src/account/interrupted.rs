@@ -213,7 +213,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             || (is_paid
                 && (runs.any(is_refused) || objections::is_being_reworked(ctx, *node, it.at)))
             || is_owed_in_call(ctx, it, *node, is_paid)
-            || (is_paid && open_votes::has_reject(ctx, *node, it.at))
+            || open_votes::has_objection(ctx, *node, it.at, is_paid)
             || (is_paid && !objections::unanswered_at(ctx, *node).is_empty())
             || (is_paid && objections::may_have_forgotten(ctx, *node))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
@@ -509,7 +509,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
         has_lost_final_refusal(ctx, node)
             || is_appealed(node)
             || objections::is_being_reworked(ctx, node, found.at)
-            || (open_votes::has_reject(ctx, node, found.at) && !has_approver())
+            || (open_votes::has_objection(ctx, node, found.at, true) && !has_approver())
     };
     nodes.retain(|node| {
         (!is_approved || (is_paid && is_refused(*node)) || misses_change(ctx, *node, &since))
@@ -517,9 +517,9 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
             && (is_paid || !is_thrown(ctx, &found) || may_be_paid(ctx, &found, *node, &since))
     });
     let entry = |element| {
-        let reason = open_votes::has_reject(ctx, element, found.at).then(|| {
+        let reason = open_votes::has_objection(ctx, element, found.at, true).then(|| {
             let id = &ctx.element(element).id;
-            format!("{id} lacks the approval, because an event has ended a vote that has a reject")
+            format!("{id} lacks the approval, because an event has ended a vote that has a reject, or a word that holds back")
         });
         let reason =
             reason.or_else(|| is_appealed(element).then(|| cut_appeals::told(ctx, element)));

@@ -451,7 +451,7 @@ fn forward(
 }
 
 /// True for an element at which people decide, here or in a called process.
-pub(super) fn is_decision(element: &bpmn::Element) -> bool {
+pub(crate) fn is_decision(element: &bpmn::Element) -> bool {
     matches!(element.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
 }
 

@@ -26,7 +26,7 @@ pub(crate) fn objects(ctx: &Ctx<'_>, node: ElementIndex, decision: &Transition) 
 }
 
 /// True for a word that is no refusal, and whose way asks more people, leads back, or leaves out the work.
-fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, decision: &Transition) -> bool {
+pub(crate) fn holds_back(ctx: &Ctx<'_>, node: ElementIndex, decision: &Transition) -> bool {
     let word = decision.decision.as_deref().filter(|it| !is_refusal(it));
     word.is_some_and(|it| weight::of(ctx, node, it) >= Weight::Asks)
 }

@@ -8,6 +8,7 @@
 mod reopen;
 pub(super) mod output;
 mod counters;
+mod completion;
 
 use bpmn::{ElementIndex, Expression, MultiInstance, Repeat};
 use expr::Value;
@@ -24,7 +25,7 @@ use crate::event::{
     LoopPlan, LoopRunDone, RegionOpened, RunAdded,
 };
 use crate::flow::region;
-use crate::instance::{ActivityState, Instance, Loop, Measure, SharedMap, Stage};
+use crate::instance::{ActivityState, Instance, Loop, SharedMap, Stage};
 use crate::key::LocalId;
 
 pub(crate) use counters::counters;
@@ -314,9 +315,7 @@ pub(super) fn verdict(
             };
             let mut is_over = state.plan.total.is_some_and(|total| done >= total);
             if let Some(condition) = &rules.completion {
-                let counters = counters(ctx.state(), activity, done);
-                is_over |= output::ends_runs(ctx, branch, (rules, condition), counters)?
-                    && !waits_for_added(ctx, branch);
+                is_over |= completion::holds(ctx, (activity, branch), (rules, condition))?;
             }
             if is_over {
                 check_results(ctx, &state.outputs, output.as_ref())?;
@@ -332,19 +331,6 @@ pub(super) fn verdict(
         }
         None => Ok((None, true)),
     }
-}
-
-/// True if an added approver in another run has yet to decide. Only a refusal ends the runs before that.
-fn waits_for_added(ctx: &Ctx<'_>, run: LocalId) -> bool {
-    let state = ctx.state();
-    let region = state.branch(run).region;
-    let mut tasks = state.activities().having(Measure::Tasks).filter_map(|(id, it)| {
-        let is_inside =
-            state.branches_around(it.branch).any(|it| state.branch(it).region == region);
-        state.task(*id).filter(|_| is_inside)
-    });
-    !state.decision_of(run).is_some_and(crate::is_refusal)
-        && tasks.any(|task| task.items.values().any(|it| it.added.is_some() && it.is_pending()))
 }
 
 /// Refuses results that are too large for one variable.

@@ -177,3 +177,20 @@ fn an_added_approver_whose_word_was_voided_is_not_removed() {
         says(&family.caller(&format!("{voids}; remove a user=ann who=tax")), "has objected");
     }
 }
+
+#[test]
+fn an_event_erases_no_word_that_holds_back() {
+    for (way, pays) in [("no", "pays=true"), ("g", "pays=true"), ("no", "")] {
+        let process = format!(
+            "start s -> a\nuser a who=ann,bob +mode=all +words=hold -> x\nboundary t on=a duration=PT1H -> pay
+            xor x -> {way} [= decision = \"hold\"], pay default\njob pay {pays} -> e\nend e outcome=e\n{}",
+            if way == "g" { "user g who=cfo -> pay" } else { "end no outcome=no rejected" }
+        );
+        for (word, wanted) in [("hold", "not earned"), ("approve", "pay")] {
+            let mut family = Family::start(&process, IDLE);
+            family.members[0].may_stop = word == "hold";
+            family.caller(&format!("complete a user=ann decision={word}; wait 3600000"));
+            says(&family.state(), wanted);
+        }
+    }
+}

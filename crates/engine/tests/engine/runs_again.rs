@@ -175,3 +175,18 @@ fn a_completion_condition_reads_the_results_of_its_own_pass() {
         assert_eq!(family.state(), wanted, "{act}");
     }
 }
+
+#[test]
+fn a_completion_condition_waits_for_an_added_run_and_does_not_count_it() {
+    for condition in ["nrOfCompletedInstances &gt;= 2", "count(votes[item = true]) &gt;= 2"] {
+        for people in [["ian", "fay", "xan"], ["xan", "ian", "fay"], ["ian", "xan", "lea"]] {
+            let mut family = voting(condition, "[]");
+            family.caller("add-run a item=\"xan\" user=ian");
+            for person in people {
+                assert_eq!(family.state(), "a", "{condition}, before {person}");
+                play(&mut family, &format!("complete a user={person}"));
+            }
+            assert_eq!(family.state(), "b", "{condition}");
+        }
+    }
+}

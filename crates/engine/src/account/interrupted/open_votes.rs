@@ -1,11 +1,12 @@
-//! A reject in a vote holds until that person answers again or the vote comes to its end. An event does neither.
+//! A reject in a vote, and in any task a word that holds the request back, lasts until that person answers again or the
+//! task comes to its end. An event does neither.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{ElementIndex, ElementKind, Mode};
 
 use crate::account::{called, choices};
-use crate::approval::lost_refusals::refuses;
+use crate::approval::lost_refusals::{holds_back, refuses};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::UndoneBy;
@@ -13,14 +14,20 @@ use crate::event::UndoneBy;
 /// The people who are against, by the id of each node.
 type Objectors = BTreeMap<String, BTreeSet<String>>;
 
-/// True if a task, or one in the instances of a call that were broken off, had such a reject at a revision.
-pub(super) fn has_reject(ctx: &Ctx<'_>, node: ElementIndex, until: u64) -> bool {
+/// True if a task, or one in the instances of a call that were broken off, had such a word at a revision. A
+/// reject counts only if something is paid.
+pub(super) fn has_objection(ctx: &Ctx<'_>, node: ElementIndex, until: u64, is_paid: bool) -> bool {
     let mut objectors = Objectors::new();
-    follow(ctx, node, until, &mut objectors);
+    follow(ctx, node, (until, is_paid), &mut objectors);
     objectors.values().any(|it| !it.is_empty())
 }
 
-fn follow(ctx: &Ctx<'_>, node: ElementIndex, until: u64, objectors: &mut Objectors) {
+fn follow(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    (until, is_paid): (u64, bool),
+    objectors: &mut Objectors,
+) {
     let (state, source) = (ctx.state(), ctx.element(node));
     let last_finished = || {
         let visits = state.visits_that_stand().into_iter().map(|it| it.1);
@@ -32,11 +39,13 @@ fn follow(ctx: &Ctx<'_>, node: ElementIndex, until: u64, objectors: &mut Objecto
             let since = last_finished().map_or(0, |it| it.number);
             for (_, child) in state.account().all_broken_off(node).filter(|it| it.0 > since) {
                 called::inside(ctx, child, |there| {
-                    choices::all(there).for_each(|it| follow(there, it, u64::MAX, objectors));
+                    choices::all(there)
+                        .for_each(|it| follow(there, it, (u64::MAX, is_paid), objectors));
                 });
             }
         }
-        ElementKind::UserTask(_) if matches!(rules_of(ctx, node).mode, Mode::Vote { .. }) => {
+        ElementKind::UserTask(_) => {
+            let counts_rejects = is_paid && matches!(rules_of(ctx, node).mode, Mode::Vote { .. });
             let people = objectors.entry(source.id.clone()).or_default();
             let since = last_finished().map_or(0, |it| it.gave.max(it.left));
             if since > 0 {
@@ -47,7 +56,9 @@ fn follow(ctx: &Ctx<'_>, node: ElementIndex, until: u64, objectors: &mut Objecto
                 let is_cut_off = vote.undone.as_ref().is_none_or(|it| {
                     matches!(it.operation, UndoneBy::Cancelled | UndoneBy::Ended(_))
                 });
-                match refuses(vote) && is_cut_off {
+                match is_cut_off
+                    && ((counts_rejects && refuses(vote)) || holds_back(ctx, node, vote))
+                {
                     true => people.insert(vote.operator.clone()),
                     false => people.remove(&vote.operator),
                 };

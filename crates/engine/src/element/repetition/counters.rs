@@ -12,6 +12,10 @@ use crate::key::LocalId;
 pub(crate) fn counters(state: &Instance, activity: LocalId, done: u32) -> Variables {
     let made = runs_made(state, activity);
     let total = state_of(state, activity).and_then(|found| found.plan.total).unwrap_or(made);
+    of_runs(total, made, done)
+}
+
+pub(super) fn of_runs(total: u32, made: u32, done: u32) -> Variables {
     let active = made.saturating_sub(done);
     let pairs = [
         ("nrOfInstances", total),

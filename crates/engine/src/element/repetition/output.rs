@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, Expression, MultiInstance, Repeat};
+use bpmn::{ElementIndex, MultiInstance, Repeat};
 use expr::Value;
 
 use super::{loop_of, state_of};
@@ -41,26 +41,6 @@ pub(super) fn begun(
         ctx.state().variable(branch, name).cloned()
     };
     own.map(|name| (name.clone(), around(name).unwrap_or(Value::Null))).collect()
-}
-
-/// Evaluates a completion condition. Some files expect a null for each run that has not ended, and others count the
-/// results. So a condition on the collection has to hold with those nulls and without them.
-pub(super) fn ends_runs(
-    ctx: &Ctx<'_>,
-    run: LocalId,
-    (rules, condition): (&MultiInstance, &Expression),
-    mut told: Variables,
-) -> Result<bool, String> {
-    let mut names = ctx.model.program(condition).names().iter();
-    let Some(name) = names.find(|it| Some(&***it) == rules.output_collection.as_deref()) else {
-        return evaluate::condition_with(ctx, run, condition, &told);
-    };
-    told.extend(so_far(ctx, run));
-    let holds = evaluate::condition_with(ctx, run, condition, &told)?;
-    if let Some(Value::List(all)) = told.get_mut(name) {
-        *all = Vec::from_iter(all.iter().filter(|it| **it != Value::Null).cloned()).into();
-    }
-    Ok(holds && evaluate::condition_with(ctx, run, condition, &told) == Ok(true))
 }
 
 /// The collection as a completion condition sees it when a run ends: with the results of this pass, never an earlier one.
