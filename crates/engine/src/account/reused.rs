@@ -38,14 +38,16 @@ pub(crate) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Vari
     let is_reused = |name: &str| {
         let has_written =
             |it: &Visit| it.gave >= since && state.account().was_changed(name, it.gave, it.left);
-        let mut spots = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
-        spots.any(|spot| {
-            let visit = spot.visit(state);
-            has_written(visit)
-                && is_for_next_stage(ctx, visit.element, name)
-                && !(kept_branches::is_last_maker(ctx, visit.element, name)
-                    && kept_branches::were_there_at(ctx, spot, since))
-        })
+        let spots = || state.way().into_iter().map(|(branch, index)| Spot { branch, index });
+        let is_for_kept = |spot: Spot| {
+            let at = spot.visit(state).element;
+            calls::computes(ctx, ctx.model, at, name)
+                && kept_branches::were_there_at(ctx, spot, since)
+                && kept_branches::is_last_maker(ctx, at, name)
+        };
+        let mut visits = spots().map(|it| it.visit(state));
+        visits.any(|it| has_written(it) && is_for_next_stage(ctx, it.element, name))
+            && !spots().any(is_for_kept)
     };
     let changed = rests::changed(state, branch, since, 0).into_iter();
     changed

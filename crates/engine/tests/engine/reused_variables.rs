@@ -117,7 +117,8 @@ fn a_step_before_kept_branches_is_no_later_stage() {
     let total = |id: &str| format!("{}\nflow {id} -> a", computes(id, "total", "amount * 2"));
     let either =
         format!("y\nxor y -> u [= amount > 500], t default\n{}\n{}", total("t"), total("u"));
-    for scripts in [format!("t\n{}", total("t")), either] {
+    let in_turn = format!("z\n{}\nflow z -> t\n{}", computes("z", "total", "0"), total("t"));
+    for scripts in [format!("t\n{}", total("t")), either, in_turn] {
         let process = format!(
             "start s -> d\nuser d assignee=ines -> {scripts}\nuser a who=ann +guarded=amount -> f\nand f -> b, x
             user b who=bob +guarded=amount back.outOfParallel=true -> j\nxor x -> g [= total > 12000], m default

@@ -190,3 +190,19 @@ fn a_completion_condition_waits_for_an_added_run_and_does_not_count_it() {
         }
     }
 }
+
+#[test]
+fn an_added_run_does_not_write_over_a_no_in_a_variable() {
+    for condition in ["ok = false", "nrOfCompletedInstances &gt;= 1"] {
+        let process = format!(
+            "start s -> a\n<userTask id=\"a\" quorate:assignee=\"= it\">\
+            <multiInstanceLoopCharacteristics quorate:collection=\"= people\" quorate:elementVariable=\"it\">\
+            <completionCondition>= {condition}</completionCondition></multiInstanceLoopCharacteristics></userTask>
+            flow a -> x\nxor x -> no [= ok = false], e default\nend e outcome=e\nend no outcome=no rejected"
+        );
+        let mut family = Family::of(&process, IDLE);
+        family.caller(r#"start by=ines $people=["ian","fay"]; add-run a item="xan" user=ian"#);
+        play(&mut family, "complete a user=ian $ok=false");
+        assert_eq!(family.state(), "rejected no", "{condition}");
+    }
+}

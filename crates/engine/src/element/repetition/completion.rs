@@ -1,5 +1,7 @@
 //! A completion condition ends the runs early. Whoever was added has to decide before that, and counts for nobody else.
 
+use std::sync::Arc;
+
 use bpmn::{Expression, MultiInstance};
 use expr::Value;
 
@@ -10,7 +12,7 @@ use crate::account::{choices, is_decision};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
-use crate::instance::Measure;
+use crate::instance::{Holder, Measure};
 use crate::is_refusal;
 use crate::key::LocalId;
 
@@ -20,15 +22,15 @@ pub(super) fn holds(
     (activity, run): (LocalId, LocalId),
     condition: (&MultiInstance, &Expression),
 ) -> Result<bool, String> {
-    let (state, word) = (ctx.state(), ctx.state().decision_of(run));
+    let state = ctx.state();
     let found = state_of(state, activity).ok_or("the loop is over")?;
     let of_all =
         || is_true(ctx, run, condition, counters(state, activity, found.done + 1), usize::MAX);
-    if word.is_some_and(is_refusal) {
+    if state.decision_of(run).is_some_and(is_refusal) {
         return of_all();
     }
     let added = added_runs(ctx, activity);
-    if added == 0 {
+    if added == 0 || may_refuse_by_variable(ctx, (activity, run), condition.1) {
         return Ok(of_all()? && !waits_for_added(ctx, run));
     }
     let total = found.plan.total.unwrap_or_default().saturating_sub(added);
@@ -36,11 +38,31 @@ pub(super) fn holds(
     let has_ended = |it: &&LocalId| **it == run || state.branch(**it).at.is_over();
     let (named, others) = runs.split_at(runs.len().min(total as usize));
     let [done, added_done] = [named, others].map(|it| it.iter().filter(has_ended).count());
-    let with = |done| is_true(ctx, run, condition, of_runs(total, total, done), total as usize);
-    // Without a word, a variable that ends the runs whatever their number may be a refusal.
-    let may_refuse = word.is_none() && with(0) == Ok(true);
+    let counters = of_runs(total, total, u32::try_from(done).unwrap_or(total));
     let have_decided = done > 0 && added_done >= added as usize && !waits_for_added(ctx, run);
-    Ok(may_refuse || (have_decided && with(u32::try_from(done).unwrap_or(total))?))
+    Ok(have_decided && is_true(ctx, run, condition, counters, total as usize)?)
+}
+
+/// True if the runs share a variable that may hold a refusal, and that is no verdict. A further run would write over it.
+fn may_refuse_by_variable(
+    ctx: &Ctx<'_>,
+    (activity, run): (LocalId, LocalId),
+    condition: &Expression,
+) -> bool {
+    let state = ctx.state();
+    let is_shared = |name: &&Arc<str>| {
+        matches!(state.holder_of(run, name), Some(Holder::Region(_)))
+            && !ctx.model.verdicts().contains(&***name)
+    };
+    let is_flag = |name: &Arc<str>| {
+        matches!(state.variable(run, name), Some(Value::Bool(_) | Value::String(_)))
+    };
+    let mut written = state.changed_since(state.activities()[&activity].revision).filter(is_shared);
+    ctx.model.read_by(condition).filter(is_shared).any(is_flag)
+        || written.any(|name| {
+            ctx.model.read_by(condition).any(|it| it == name)
+                || ctx.model.made_of(name).iter().any(|it| !ctx.model.choosing_by(it).is_empty())
+        })
 }
 
 /// How many runs were added to an open activity in which people decide. They are its last.
