@@ -74,7 +74,7 @@ pub(super) fn reminded(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
     hosts.collect()
 }
 
-/// The open tasks and calls that can only end in a refusal.
+/// The open tasks and calls that can only end in a refusal, or would if nobody took back a reject that a change has voided.
 fn about_to_refuse(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
     let state = ctx.state();
     if !state.account().has_refusal() && state.activities().sum(Measure::Calls) == 0 {
@@ -90,7 +90,7 @@ fn about_to_refuse(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
             _ => {
                 state.account().has_refusal()
                     && rules_of(ctx, it.element).on_reject != OnReject::Line
-                    && is_refusal(&approval::if_silence_approves(ctx, **id))
+                    && is_refusal(&approval::lost_refusals::word_of(ctx, **id))
             }
         };
         !compensation::is_handler(state, it.branch)

@@ -191,10 +191,24 @@ pub(crate) fn began_at(caller: &Ctx<'_>, call: &Activity) -> Vec<u64> {
     records.map(|it| it.read_at).collect()
 }
 
+/// The instance that the same visit has called before this one. Its failure has raised an incident.
+fn failed(ctx: &Ctx<'_>) -> Option<Key> {
+    let parent = ctx.state().parent()?;
+    called::inside(ctx, parent.instance, |caller| {
+        match &caller.state().effect_of(parent.call)?.1.work {
+            Doer::Call(_, children) => {
+                children.iter().copied().take_while(|it| *it != ctx.state().key()).last()
+            }
+            _ => None,
+        }
+    })?
+}
+
 /// A called instance starts. It gets the temporary steps of the one before, except those whose approval stands
 /// and guards no value.
 pub(crate) fn take_over_steps(ctx: &mut Ctx<'_>) {
-    let Some(Earlier { instances, passed, .. }) = Earlier::of(ctx) else { return };
+    let Earlier { mut instances, passed, .. } = Earlier::of(ctx).unwrap_or_default();
+    instances.splice(..0, failed(ctx));
     let of = |there: &Ctx<'_>| {
         let is_void = |step: &&InsertedStep| {
             !instances.is_empty() || !back::rules_of(there, step.element).guarded.is_empty()
@@ -220,7 +234,11 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
     if ctx.state().account().opening(node).is_some() {
         return Vec::new();
     }
-    let earlier = Earlier::of(ctx).unwrap_or_default();
+    let mut earlier = Earlier::of(ctx).unwrap_or_default();
+    if let Some(failed) = failed(ctx) {
+        earlier.instances = vec![failed];
+        earlier.is_same_round = true;
+    }
     let refusing = refusing_at(ctx, node, &earlier.since_initiator);
     let is_owed = |it: &AddedApprover| {
         earlier.is_same_round

@@ -370,3 +370,15 @@ fn an_added_approver_who_has_rejected_is_in_the_next_call_unless_the_initiator_h
         }
     }
 }
+
+#[test]
+fn a_call_that_an_incident_repeats_keeps_its_steps_and_added_approvers() {
+    let called = "start s -> a\nuser a who=ann -> b\nuser b who=bob -> e\nend e";
+    for adds in ["insert before=b user=ann who=zed", "add a user=ann who=zed at=after"] {
+        let mut family = Family::start("start s -> c\nCALL\nflow c -> e\nend e", called);
+        family.child(&format!("{adds}; complete a user=ann; terminate {ADMIN}"));
+        family.caller(&format!("resolve #{}", family.incident()));
+        family.child("complete a user=ann");
+        assert!(family.child("complete b user=bob").starts_with('!'), "{adds}");
+    }
+}

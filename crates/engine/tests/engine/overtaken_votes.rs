@@ -194,3 +194,17 @@ fn an_event_erases_no_word_that_holds_back() {
         }
     }
 }
+
+#[test]
+fn a_payment_waits_for_a_reject_that_a_colleague_has_voided() {
+    let process = "start s -> f\nand f -> a, b\nuser a who=ann,al +mode=all +waitAll=true +guarded=amount -> e
+        user b who=bob -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(process, IDLE);
+    let jobs = |family: &Family| family.members[0].instance.activities().sum(engine::Measure::Jobs);
+    family.caller(
+        "complete a user=ann decision=reject; complete b user=bob; complete a user=al $amount=90",
+    );
+    assert_eq!(jobs(&family), 0);
+    family.caller("complete a user=ann");
+    assert_eq!(jobs(&family), 1);
+}
