@@ -107,7 +107,9 @@ export function paymentSections({ own, card, process }: Sheet): Section[] {
   if (!['ask', 'auto', 'send', 'call'].includes(kind) && !own.has(PAYS)) return [];
   const goesOut = kind === 'auto' || kind === 'send';
   const title = t('Payment', '付款');
-  const word = oneOf(own, PAYS, title, [
+  // Only a step that pays has instalments.
+  const spot: Spot = { ...own, set: it => own.set(it[PAYS] === 'true' ? it : { ...it, [PAYS_FOR]: undefined }) };
+  const word = oneOf(spot, PAYS, title, [
     goesOut
       ? ['', t('may pay, so it waits for the rules', '可能付款，须先满足规则')]
       : ['', t('does not pay', '不是付款')],
