@@ -243,6 +243,8 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
         || account::choices::has_outdated_lines(ctx, to.branch, to.visit(ctx.state()));
     matches!(source.kind, ElementKind::UserTask(_))
         && source.extras().repeat.is_none()
+        // The branches that a task has opened are undone with its visit.
+        && !ctx.state().forks_at(to.visit(ctx.state()))
         && !matches!(branch.at, Place::Arrived(..) | Place::Merged(_) | Place::Away)
         && to.index + 1 < branch.path.len()
         && branch.path.last().is_some_and(is_open)

@@ -454,6 +454,8 @@ fn plan_straight_back(
         Some("the return leaves the region that the returner stands in")
     } else if repeats || back.to.kind == Kind::Inner {
         Some("the node that is returned to runs several tasks")
+    } else if ctx.state().forks_at(spot.visit(ctx.state())) {
+        Some("several lines have left the node that is returned to")
     } else if undo::undoes(ctx, spot) {
         Some("what was done between the two nodes is undone")
     } else if passed_joins::has_joined_since(ctx.model, ctx.state(), spot) {

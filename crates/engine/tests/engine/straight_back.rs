@@ -124,3 +124,22 @@ fn a_temporary_step_comes_again_for_a_new_guarded_value() {
     family.caller("complete b user=cfo; complete b user=bob; complete c user=cy");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn no_jump_passes_the_branches_of_a_task_that_forks() {
+    let process = format!(
+        "start s -> a\nuser a who=mia +guarded=amount -> l, g\nuser l who=law +guarded=amount -> j
+        user g who=cfo +guarded=amount -> j\nand j -> b\nuser b who=bob -> pay\n{PAY}"
+    );
+    let back = "return b user=bob to=a resubmit=straight_back";
+    for acts in [
+        "complete b user=bob $amount=9000; complete a user=mia".to_owned(),
+        format!("{back}; complete a user=mia $amount=9000"),
+        format!("{back}; insert before=g user=mia who=aud; complete a user=mia"),
+    ] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller("complete a user=mia; complete l user=law; complete g user=cfo");
+        family.caller(&acts);
+        assert_eq!(family.state(), "l, g", "{acts}");
+    }
+}
