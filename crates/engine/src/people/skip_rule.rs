@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use bpmn::{Approval, ElementIndex, ElementKind, UserTask};
 
 use super::{CantFind, Desk, named_people};
+use crate::approval::still_owed;
 use crate::data::evaluate;
 use crate::event::IncidentCode;
 
@@ -14,10 +15,11 @@ pub(super) fn skips(desk: &Desk<'_, '_>, rules: &Approval) -> Result<bool, CantF
     Ok(is_wanted(desk, rules)? && !desk.must_open() && !needs_choice(desk))
 }
 
-/// Whether the file wants the node to be skipped now.
+/// Whether the file wants the node to be skipped now. It says nothing about an approver whom somebody has added.
 pub(super) fn is_wanted(desk: &Desk<'_, '_>, rules: &Approval) -> Result<bool, CantFind> {
     let Some(condition) = &rules.auto_skip else { return Ok(false) };
-    if desk.ctx.state().branch(desk.branch).readmission.is_some() {
+    let is_owed = || still_owed(desk.ctx, desk.branch, desk.element).iter().any(|it| !it.is_waived);
+    if desk.ctx.state().branch(desk.branch).readmission.is_some() || is_owed() {
         return Ok(false);
     }
     evaluate::condition(desk.ctx, desk.branch, condition)

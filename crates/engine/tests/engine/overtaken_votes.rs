@@ -208,3 +208,15 @@ fn a_payment_waits_for_a_reject_that_a_colleague_has_voided() {
     family.caller("complete a user=ann");
     assert_eq!(jobs(&family), 1);
 }
+
+#[test]
+fn no_skip_passes_an_added_approver_who_is_still_owed() {
+    let process = "start s -> a\nuser a who=ann +guarded=amount -> b
+        user b who=bob +guarded=amount +onReject=previous +autoSkip==amount<50 -> e\nend e";
+    for back in ["retract a user=ann", "complete b user=hal decision=reject"] {
+        let mut family = Family::start(process, IDLE);
+        family.caller(&format!("complete a user=ann; add b user=bob who=hal at=before; {back}"));
+        family.caller("complete a user=ann $amount=40");
+        assert_eq!(crate::one_item::holders(&family), ["hal"], "{back}");
+    }
+}
