@@ -77,9 +77,10 @@ fn pays_for<'a>(
     (node, spot): At<'a>,
     pays: Option<bool>,
 ) -> Vec<String> {
-    let Some(found) = context.in_namespace(node, QUORATE, "paysFor") else { return Vec::new() };
-    let here = spot.at(found.position);
-    let names = Vec::from_iter(split_names(found.value).map(str::to_owned));
+    let Some(text) = node.attribute((QUORATE, "paysFor")) else { return Vec::new() };
+    let found = context.in_namespace(node, QUORATE, "paysFor");
+    let here = found.map_or(spot, |it| spot.at(it.position));
+    let names = Vec::from_iter(split_names(text).map(str::to_owned));
     if pays != Some(true) {
         let message = "paysFor is on a step that does not say that it pays.".to_owned();
         context.report(rules::PAYMENT_INVALID, here, message, "Add quorate:pays=\"true\".");

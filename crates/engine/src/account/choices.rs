@@ -391,9 +391,8 @@ impl LeftOut {
 
     /// True if a task on the other way guards what a script or a mapping makes. Any variable may go into that.
     fn guards_result(&self, ctx: &Ctx<'_>) -> bool {
-        let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
         ctx.model.guards_derived()
-            && results.any(|name| {
+            && calls::computed(ctx).iter().any(|name| {
                 ctx.model.guarded().contains(name)
                     && self.near.iter().any(|it| concerns(ctx, *it, name, false))
             })
@@ -407,7 +406,7 @@ impl LeftOut {
         name: &str,
         is_by_submit: Option<bool>,
     ) -> bool {
-        let made = ctx.model.made_of(name);
+        let made = calls::made_of(ctx, name);
         let is_guarding = |at: &ElementIndex| made.iter().any(|it| concerns(ctx, *at, it, false));
         self.near.iter().any(|it| concerns(ctx, *it, name, is_by_submit == Some(true)))
             || self.near.iter().chain(&self.far).any(is_guarding)
@@ -424,7 +423,7 @@ fn is_guarded_result(
     nodes: &BTreeSet<ElementIndex>,
 ) -> bool {
     let results = steps.flat_map(|it| model::results(ctx.element(it)));
-    let mut made = results.flat_map(|it| ctx.model.made_of(it));
+    let mut made = results.flat_map(|it| calls::made_of(ctx, it));
     made.any(|name| nodes.iter().any(|it| concerns(ctx, *it, &name, false)))
 }
 
@@ -489,10 +488,11 @@ fn terminated_by(ctx: &Ctx<'_>, end: ElementIndex) -> Vec<ElementIndex> {
     open.map(|it| it.element).filter(is_work).collect()
 }
 
-/// True if an expression reads a variable that is neither a decision nor a field of the form.
+/// True if an expression reads a variable that is neither a decision nor a field which only people fill in.
 fn reads_result(ctx: &Ctx<'_>, expression: &Expression) -> bool {
     let is_result = |name: &Arc<str>| {
-        ![DECISION, DECISIONS].contains(&&**name) && ctx.model.field(name).is_none()
+        ![DECISION, DECISIONS].contains(&&**name)
+            && (ctx.model.field(name).is_none() || calls::computed(ctx).contains(&**name))
     };
     ctx.model.read_by(expression).any(is_result)
 }

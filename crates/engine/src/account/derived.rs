@@ -96,9 +96,7 @@ fn loose_sources(ctx: &Ctx<'_>, followed: &BTreeSet<Arc<str>>) -> BTreeSet<Arc<s
 
 /// True if a task here or in a called process may guard something that the process computes.
 fn guards_result(ctx: &Ctx<'_>) -> bool {
-    let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
-    ctx.model.guards_derived()
-        || (ctx.model.has_calls() && results.any(|it| choices::is_guarded(ctx, it)))
+    ctx.model.guards_derived() || (ctx.model.has_calls() && calls::has_guards(ctx))
 }
 
 /// True if a script has overwritten a variable only to go on with a computation, such as `total = total + tax`. That
@@ -436,7 +434,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         self.judge_guards(step);
         if !made.is_empty() {
             self.values.set(made.clone());
-            self.calculate(step);
+            self.calculate(step.spot.branch);
             self.judge_guards(step);
         }
         self.judge_conditions_of_process(step);

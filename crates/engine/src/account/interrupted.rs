@@ -205,6 +205,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         let visits = all.iter().map(|it| it.1).filter(|it| it.element == *node);
         let decided = visits.filter(|it| it.done.is_some() || !it.called.is_empty());
         let last = decided.max_by_key(|it| it.number);
+        let counts = is_paid || guards(ctx, *node);
         let is_meanwhile = |at: u64| (began..=it.at).contains(&at);
         let is_refused = |it: &Visit| has_refused(ctx, it) && is_meanwhile(it.gave);
         let mut runs = current.iter().map(|it| it.visit(state)).filter(|it| it.element == *node);
@@ -213,13 +214,14 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             || (is_paid
                 && (runs.any(is_refused) || objections::is_being_reworked(ctx, *node, it.at)))
             || is_owed_in_call(ctx, it, *node, is_paid)
-            || open_votes::has_objection(ctx, *node, it.at, is_paid)
-            || (is_paid && !objections::unanswered_at(ctx, *node).is_empty())
+            || open_votes::has_objection(ctx, *node, it.at, counts)
+            || (counts && !objections::unanswered_at(ctx, *node).is_empty())
+            || (counts && objections::has_refused_the_same(ctx, *node))
             || (is_paid && objections::may_have_forgotten(ctx, *node))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at)
                     && last.is_none_or(|last| last.number < visit)
-                    && (is_paid || guards(ctx, *node))
+                    && counts
             })
     };
     let decides = |node: &ElementIndex| {
@@ -237,7 +239,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
 }
 
 /// True for a refused task or a rejected call.
-fn has_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+pub(super) fn has_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     refusals::is_refused(ctx, visit)
         || visit
             .called
@@ -245,7 +247,7 @@ fn has_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
             .is_some_and(|it| called::inside(ctx, *it, called::is_rejected) == Some(true))
 }
 
-fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+pub(super) fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     match ctx.element(node).kind {
         ElementKind::CallActivity(_) => calls::has_guards(ctx),
         _ => !rules_of(ctx, node).guarded.is_empty(),

@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, Mode, OnReject};
 
 use super::called::inside;
-use super::{Point, can_reach};
+use super::{Point, can_reach, choices, interrupted, rests};
 use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_going_back, is_retracted, objects, refuses};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::{BackKind, UndoneBy};
-use crate::instance::{Doer, Instance, Transition, Undoer};
+use crate::instance::{Doer, Instance, Transition, Undoer, Visit};
 use crate::key::{Key, Millis};
 
 /// The person whose return, reject or retract has undone a decision.
@@ -59,19 +59,30 @@ pub(crate) fn unanswered_people(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<S
 
 /// Those who have refused at the last visit of a node, if lines have led back to it, and not by way of the initiator.
 pub(crate) fn before_line_back(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
+    let last = last_since_initiator(ctx, node).filter(|it| super::refusals::is_refused(ctx, it));
+    let votes = last.iter().flat_map(|it| &it.decided);
+    votes.filter(|it| refuses(it)).map(|it| it.operator.clone()).collect()
+}
+
+/// The last visit of a node that came to a decision, unless the request has been with the initiator since.
+fn last_since_initiator<'c>(ctx: &'c Ctx<'_>, node: ElementIndex) -> Option<&'c Visit> {
     let state = ctx.state();
-    if !state.account().has_refusal() || state.visits(node) < 2 {
-        return BTreeSet::new();
+    if !(state.account().has_refusal() || ctx.model.has_calls()) || state.visits(node) < 2 {
+        return None;
     }
     let visits = state.visits_that_stand().into_iter().map(|it| it.1);
-    let last = visits.filter(|it| it.element == node && it.done.is_some()).max_by_key(|it| it.gave);
-    let since = earlier_call::with_initiator_at(state);
-    let last = last.filter(|it| it.gave > since && super::refusals::is_refused(ctx, it));
-    last.iter()
-        .flat_map(|it| &it.decided)
-        .filter(|it| refuses(it))
-        .map(|it| it.operator.clone())
-        .collect()
+    let decided = visits.filter(|it| it.element == node && (it.done.is_some() || !it.called.is_empty()));
+    decided.max_by_key(|it| it.gave).filter(|it| it.gave > earlier_call::with_initiator_at(state))
+}
+
+/// True if lines have brought a node the very request that it has refused. If it guards nothing, any change makes another.
+pub(super) fn has_refused_the_same(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let last = last_since_initiator(ctx, node).filter(|it| interrupted::has_refused(ctx, it));
+    last.is_some_and(|visit| {
+        let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, visit.gave, 0);
+        let guards = interrupted::guards(ctx, node);
+        !changed.iter().any(|it| !guards || choices::concerns(ctx, node, &it.name, false))
+    }) && rules_of(ctx, node).on_reject != OnReject::Line
 }
 
 /// True if a person has to decide a node because of such a refusal, or a word that holds back. The move of an administrator that leads to the
@@ -85,7 +96,7 @@ pub(crate) fn needs_person(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
         (undoer(it).is_some() || it.undone.as_ref().is_some_and(is_moved)) && objects(ctx, node, it)
     };
     rules_of(ctx, node).on_reject != OnReject::Line
-        && (!unanswered(ctx, node, counts).is_empty() || may_have_forgotten(ctx, node))
+        && (!unanswered(ctx, node, counts).is_empty() || may_have_forgotten(ctx, node) || has_refused_the_same(ctx, node))
 }
 
 /// True if what people have said at a node was undone since the last new submit, and a refusal may be among the

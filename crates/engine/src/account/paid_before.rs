@@ -52,8 +52,8 @@ pub(super) fn before_payment(
     }
     let repeated = rounds::repeated_by(ctx, branch);
     let hint = match repeated.is_empty() {
-        true => "",
-        false => " (a step that pays for something else each time must name that in paysFor)",
+        true => String::new(),
+        false => format!(" ({})", rounds::hint(ctx, branch, payment)),
     };
     let earlier = repeated.into_iter().chain(broken_off(ctx, branch));
     let (earlier, since): (Vec<_>, Vec<_>) = earlier.unzip();

@@ -60,6 +60,7 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
                 || it.is_retracted
                 || is_done_again(ctx, node)
                 || is_same_round()
+                || was_to_come_straight_back(ctx, branch, node, it.until)
                 || has_refused())
     };
     let own = state.added_at((branch, node)).filter(stays).map(|it| it.1.clone());
@@ -71,6 +72,14 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let around = ctx.model.around(node);
     let mut whole = around.filter(|it| *it == node || ctx.element(*it).extras().repeat.is_some());
     whole.any(|it| ctx.state().account().asked_again().any(|again| again == it))
+}
+
+/// True if a return from a node has promised that since a revision, although the way was then walked again.
+fn was_to_come_straight_back(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> bool {
+    ctx.state().branch(branch).path.iter().filter(|it| it.gave >= since).any(|visit| {
+        let last = visit.straight_back.as_ref().and_then(|it| it.between.last());
+        last.is_some_and(|it| it.element == node)
+    })
 }
 
 /// True if a branch has passed a task or call since a revision that the flow can come to before a node.

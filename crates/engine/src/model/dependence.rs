@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{Element, ElementIndex, ElementKind, Expression, Mapping, MappingSource, Repeat, Text};
+use bpmn::{
+    Definition, Element, ElementIndex, ElementKind, Expression, FormField, Mapping, MappingSource, Repeat,
+    Text,
+};
 use expr::Value;
 
 use super::{Model, Role, locals, results, sources};
@@ -29,6 +32,16 @@ impl Model {
             found.insert(open.swap_remove(next).made.clone());
         }
         found
+    }
+
+    /// These variables, with the fields that follow from them by the form.
+    pub(crate) fn with_fields(&self, mut names: BTreeSet<String>) -> BTreeSet<String> {
+        for field in self.form().order.iter().map(|it| &self.definition.form[it.0]) {
+            if formulas(field).flat_map(|it| self.read_by(it)).any(|it| names.contains(&**it)) {
+                names.insert(field.name.clone());
+            }
+        }
+        names
     }
 
     /// True for a variable that a guard names, and for one from outside of which the file makes what a guard or a
@@ -64,8 +77,7 @@ impl Model {
             }
         }
         for field in &definition.form {
-            let columns = field.columns.iter().filter_map(|it| it.calculate.as_ref());
-            add(Some(field.calculate.iter().chain(columns).flat_map(read).collect()), &field.name);
+            add(Some(formulas(field).flat_map(read).collect()), &field.name);
         }
         for (at, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
             let is_table = matches!(it.kind, ElementKind::BusinessRuleTask(_));
@@ -163,6 +175,24 @@ impl Model {
     pub(crate) fn trigger_of(&self, event: ElementIndex) -> Vec<&Expression> {
         sources::of_event(self.definition.element(event))
     }
+}
+
+/// What the value of a field follows from. One that does not appear is null.
+pub(crate) fn formulas(field: &FormField) -> impl Iterator<Item = &Expression> {
+    let columns = field.columns.iter().filter_map(|it| it.calculate.as_ref());
+    field.calculate.iter().chain(&field.show).chain(columns)
+}
+
+/// True if a step may make one of these variables, or something that the form calculates one of.
+pub(super) fn may_make_any(definition: &Definition, names: &BTreeSet<String>) -> bool {
+    let forms = definition.node_forms.iter().map(|it| &it.fields);
+    let of_steps =
+        definition.elements.iter().flat_map(|it| locals(it).map(String::as_str).chain(results(it)));
+    let mut made =
+        forms.flat_map(|it| super::node_forms::calculations(it)).map(|it| it.0).chain(of_steps);
+    let mut calculated = definition.form.iter().filter(|it| formulas(it).next().is_some());
+    let is_calculated = calculated.any(|it| names.contains(&it.name));
+    made.any(|it| is_calculated || names.contains(it))
 }
 
 fn set_by(element: &Element) -> impl Iterator<Item = &str> {

@@ -31,6 +31,7 @@ use crate::limits::Limits;
 use form::ReadyForm;
 use parallel_runs::RunNames;
 use readers::Reader;
+pub(crate) use dependence::formulas;
 pub(crate) use sources::Role;
 pub(crate) use table_outputs::has_unknown_outputs;
 
@@ -122,16 +123,12 @@ impl Model {
         let guarded = guarded(&definition);
         let has_calls =
             definition.elements.iter().any(|it| matches!(it.kind, ElementKind::CallActivity(_)));
-        let forms = definition.node_forms.iter().map(|it| &it.fields);
         let has_guarded_copies = (has_calls || !guarded.is_empty())
             && definition.elements.iter().any(|it| {
                 matches!(it.kind, ElementKind::SubProcess { .. }) && locals(it).next().is_some()
             });
-        let guards_derived = (has_calls && !guarded.is_empty())
-            || forms.flat_map(|it| node_forms::calculations(it)).any(|it| guarded.contains(it.0))
-            || definition.elements.iter().any(|it| {
-                locals(it).map(String::as_str).chain(results(it)).any(|it| guarded.contains(it))
-            });
+        let guards_derived =
+            (has_calls && !guarded.is_empty()) || dependence::may_make_any(&definition, &guarded);
         let gives_back = rules(&definition).any(|rules| rules.back.restore);
         let (main, form) = (readers::main_flow(&definition), ReadyForm::default());
         let condition = |it: &bpmn::PlacedRule| {

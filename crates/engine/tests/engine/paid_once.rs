@@ -61,6 +61,19 @@ fn each_item_is_paid_once() {
 }
 
 #[test]
+fn the_stop_says_what_is_wrong_with_the_item() {
+    for (n, told) in [
+        ("\"a2\"", "paysFor, which names n, shows no new item"),
+        ("null", "n, which says what is paid, has no value"),
+    ] {
+        let mut family = approved(&format!("pay\njob pay pays=true paysFor=n -> b\n{BACK}"), IDLE);
+        family.caller(&format!("complete-job pay; {}; complete-job pay", next_round("$n=\"A2\"")));
+        family.caller(&next_round(&format!("$n={n}")));
+        says(&family.state(), told);
+    }
+}
+
+#[test]
 fn an_item_can_be_a_member() {
     let process = format!("b\njob pay pays=true paysFor=bill.number -> b\n{BACK}")
         .replace("x -> a [", "x -> pay [");
@@ -78,9 +91,10 @@ fn another_step_does_not_pay_the_same_item() {
     let process = format!(
         "y\nxor y -> bank [= urgent], pay default\njob bank pays=true -> b\njob pay pays=true paysFor=n -> b\n{BACK}"
     );
-    for (values, is_paid) in [("$urgent=true", false), ("$urgent=true $n=2", true)] {
+    for (n, is_paid) in [("1", false), ("null", false), ("2", true)] {
+        let values = format!("$urgent=true $n={n}");
         let mut family = approved(&process, IDLE);
-        family.caller(&format!("complete-job pay; {}", next_round(values)));
+        family.caller(&format!("complete-job pay; {}", next_round(&values)));
         assert_eq!(family.state() == "bank", is_paid, "{values}");
     }
 }
@@ -164,6 +178,48 @@ fn an_item_that_a_list_has_twice_is_paid_once() {
         );
         let mut family = approved(&process, IDLE);
         family.caller(&format!("complete b user=bob $bills={list}; complete-job pay"));
+        assert_eq!(family.members[0].instance.incidents().len(), stops, "{list}");
+    }
+}
+
+#[test]
+fn an_event_of_a_payment_leads_to_no_second_one() {
+    let confirmed = "p\nsub p -> e {\nstart ps -> pay\njob pay pays=true KEY -> w\nuser w who=wil -> pe\nend pe\n}
+        boundary t on=p duration=PT1H -> hand";
+    let open = "pay\nuser pay who=tom pays=true KEY -> e\nboundary t on=pay duration=PT1H keep -> hand";
+    for (process, acts) in [(confirmed, "complete-job pay; wait 3600000"), (open, "wait 3600000")] {
+        for (first, second, stops) in
+            [("", "", 1), ("paysFor=n", "paysFor=n", 1), ("paysFor=n", "", 1), ("", "paysFor=urgent", 0)]
+        {
+            let process = process.replace("KEY", first);
+            let mut family =
+                approved(&format!("{process}\nuser hand who=tim pays=true {second} -> e\nend e"), IDLE);
+            family.caller(acts);
+            assert_eq!(family.members[0].instance.incidents().len(), stops, "{process}, {second}");
+        }
+    }
+}
+
+#[test]
+fn a_call_finds_the_open_payment_of_another() {
+    let called = "start s -> pay\nuser pay who=tom pays=true paysFor=n -> e\nend e";
+    let process = "w\nuser w who=wil -> e\nboundary m on=w message=m keep -> c\nCALL\nflow c -> e\nend e";
+    for (next, stops) in [("", 1), ("$n=2", 0)] {
+        let mut family = approved(process, called);
+        family.caller(&format!("message m; message m {next}"));
+        assert_eq!(family.members[2].instance.incidents().len(), stops, "{next}");
+    }
+}
+
+#[test]
+fn two_runs_do_not_pay_one_item_in_two_ways() {
+    let process = "b\nuser b who=bob -> p\nsub p -> e {
+        <multiInstanceLoopCharacteristics camunda:collection=\"bills\" camunda:elementVariable=\"bill\"/>
+        start ps -> x\nxor x -> bank [= loopCounter = 1], hand default
+        job bank pays=true paysFor=bill -> pe\njob hand pays=true paysFor=bill -> pe\nend pe\n}\nend e";
+    for (list, stops) in [("[1,2]", 0), ("[1,1]", 1)] {
+        let mut family = approved(process, IDLE);
+        family.caller(&format!("complete b user=bob $bills={list}"));
         assert_eq!(family.members[0].instance.incidents().len(), stops, "{list}");
     }
 }

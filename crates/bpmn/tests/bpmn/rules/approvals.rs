@@ -333,6 +333,7 @@ fn process_rows() -> Vec<(Expected, String)> {
         (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:paysFor='n'/>")),
         (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor='${n}'/>")),
         (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor=','/>")),
+        (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor=''/>")),
         (&[("element-repeated", "p")], policies("<q:policies/><q:policies/>")),
         (&[("approval-attribute-not-allowed", "p")], policies("<q:policies admin='a'/>")),
         (&[], ends("", "")),

@@ -9,6 +9,7 @@ use super::{handed, is_named_from, newest_called};
 use crate::account::{Point, called, has_effect, pays, still_to_come};
 use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
+use crate::instance::Instance;
 use crate::model::{self, Model};
 
 /// True if a file computes a variable at an element, or in the process that this calls.
@@ -16,8 +17,39 @@ pub(crate) fn computes(ctx: &Ctx<'_>, model: &Model, element: ElementIndex, name
     let mut further = Vec::new();
     computes_itself(ctx, (model, element), name, &mut further)
         || is_any_of(ctx, further, |called, name, further| {
-            elements(called).any(|it| computes_itself(ctx, (called, it), name, further))
+            called.field(name).is_some_and(|it| it.calculate.is_some() && model.field(name).is_none_or(|own| own.calculate.is_none()))
+                || elements(called).any(|it| computes_itself(ctx, (called, it), name, further))
         })
+}
+
+/// The results of the steps and calls of a process, with the fields that follow from them.
+pub(crate) fn computed(ctx: &Ctx<'_>) -> BTreeSet<String> {
+    let own = ctx.model.definition().elements.iter().flat_map(model::results).map(str::to_owned);
+    ctx.model.with_fields(own.chain(calls_of(ctx).flat_map(|it| results_of_call(ctx, it))).collect())
+}
+
+/// A variable, with all that the process and those that it calls may make of it.
+pub(crate) fn made_of(ctx: &Ctx<'_>, name: &str) -> BTreeSet<String> {
+    let (mut found, mut open) = (ctx.model.made_of(name), Vec::from_iter(calls_of(ctx)));
+    while let Some(next) =
+        open.iter().position(|call| found.iter().any(|it| is_named_by_called(ctx, *call, it)))
+    {
+        let results = results_of_call(ctx, open.swap_remove(next));
+        found.extend(results.iter().flat_map(|it| ctx.model.made_of(it)));
+    }
+    found
+}
+
+fn calls_of<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = ElementIndex> + 'c {
+    let all = elements(ctx.model).take_while(|_| ctx.model.has_calls());
+    all.filter(|it| matches!(ctx.element(*it).kind, ElementKind::CallActivity(_)))
+}
+
+/// What a call computes, of the variables that the process names or has.
+fn results_of_call(ctx: &Ctx<'_>, call: ElementIndex) -> BTreeSet<String> {
+    let held = ctx.state().region(Instance::ROOT_REGION).variables.keys().map(|it| &**it);
+    let names = BTreeSet::from_iter(held.chain(ctx.model.used_names())).into_iter();
+    names.filter(|it| computes(ctx, ctx.model, call, it)).map(str::to_owned).collect()
 }
 
 /// The same without what a call only hands on, which is put into `further`.

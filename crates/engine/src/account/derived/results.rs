@@ -16,8 +16,8 @@ use crate::data::computed::{self, Anew};
 use crate::data::evaluate::{self, DECISIONS};
 use crate::data::node_form;
 use crate::element::{business_rule_task, io_mapping};
-use crate::instance::{DECISION, Doer, OUTCOME_VARIABLES, Visit};
-use crate::key::Key;
+use crate::instance::{DECISION, Doer, Instance, OUTCOME_VARIABLES, Visit};
+use crate::key::{Key, LocalId};
 use crate::model;
 
 impl Walk<'_, '_> {
@@ -162,17 +162,24 @@ impl Walk<'_, '_> {
     }
 
     /// Calculates the fields again that read a stale value.
-    pub(super) fn calculate(&mut self, step: Step<'_>) {
+    pub(super) fn calculate(&mut self, branch: LocalId) {
         let (ctx, fields) = (self.ctx, &self.ctx.model.definition().form);
         for field in ctx.model.form().order.iter().map(|it| &fields[it.0]) {
-            let columns = field.columns.iter().filter_map(|it| it.calculate.as_ref());
-            let read = field.calculate.iter().chain(columns).flat_map(|it| ctx.model.read_by(it));
+            let read = model::formulas(field).flat_map(|it| ctx.model.read_by(it));
             let (name, cause) = (Arc::from(field.name.as_str()), self.values.cause(read));
-            let (branch, known) = (step.spot.branch, self.values.known());
+            let known = self.values.known();
             let value = |it| evaluate::value_with(ctx, branch, it, &known).ok();
-            let value = field.calculate.as_ref().and_then(value);
-            match cause {
-                Some(cause) => self.values.set([cause.makes(&name, value, u64::MAX)]),
+            let has_columns = field.columns.iter().any(|it| it.calculate.is_some());
+            let now = || match &field.calculate {
+                _ if field.show.as_ref().is_some_and(|it| value(it) != Some(Value::Bool(true))) => Some(Value::Null),
+                Some(formula) => value(formula),
+                None => ctx.state().variable(branch, &name).filter(|_| !has_columns).cloned(),
+            };
+            // A field that is entered, and stays as it is, is no result.
+            let stays = || field.calculate.is_none() && !has_columns
+                && now().as_ref().unwrap_or(&Value::Null) == ctx.state().variable(branch, &name).unwrap_or(&Value::Null);
+            match cause.filter(|it| !it.is_known() || !stays()) {
+                Some(cause) => self.values.set([cause.makes(&name, now(), u64::MAX)]),
                 None if field.calculate.is_some() => self.values.set([(name, None)]),
                 None => {}
             }
@@ -203,6 +210,10 @@ impl Walk<'_, '_> {
         let walk = |there: &Ctx<'_>| {
             let (changed, call) = (self.changed.clone(), Some(step.number));
             let mut walk = Walk { changed, call, ..Walk::new(there, given) };
+            // Its form calculates when it starts, but what the caller calculates too has come in as it is.
+            let own = walk.values.of(walk.values.names().cloned().collect::<Vec<_>>());
+            walk.calculate(Instance::ROOT_BRANCH);
+            walk.values.set(own);
             if !walk.values.is_empty() || there.state().account().has_changes() {
                 walk.run();
                 walk.values.forget_replaced(there.state(), u64::MAX);

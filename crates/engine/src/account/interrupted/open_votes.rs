@@ -15,17 +15,17 @@ use crate::event::UndoneBy;
 type Objectors = BTreeMap<String, BTreeSet<String>>;
 
 /// True if a task, or one in the instances of a call that were broken off, had such a word at a revision. A
-/// reject counts only if something is paid.
-pub(super) fn has_objection(ctx: &Ctx<'_>, node: ElementIndex, until: u64, is_paid: bool) -> bool {
+/// reject counts only if something is at stake.
+pub(super) fn has_objection(ctx: &Ctx<'_>, node: ElementIndex, until: u64, is_at_stake: bool) -> bool {
     let mut objectors = Objectors::new();
-    follow(ctx, node, (until, is_paid), &mut objectors);
+    follow(ctx, node, (until, is_at_stake), &mut objectors);
     objectors.values().any(|it| !it.is_empty())
 }
 
 fn follow(
     ctx: &Ctx<'_>,
     node: ElementIndex,
-    (until, is_paid): (u64, bool),
+    (until, is_at_stake): (u64, bool),
     objectors: &mut Objectors,
 ) {
     let (state, source) = (ctx.state(), ctx.element(node));
@@ -40,12 +40,12 @@ fn follow(
             for (_, child) in state.account().all_broken_off(node).filter(|it| it.0 > since) {
                 called::inside(ctx, child, |there| {
                     choices::all(there)
-                        .for_each(|it| follow(there, it, (u64::MAX, is_paid), objectors));
+                        .for_each(|it| follow(there, it, (u64::MAX, is_at_stake), objectors));
                 });
             }
         }
         ElementKind::UserTask(_) => {
-            let counts_rejects = is_paid && matches!(rules_of(ctx, node).mode, Mode::Vote { .. });
+            let counts_rejects = is_at_stake && matches!(rules_of(ctx, node).mode, Mode::Vote { .. });
             let people = objectors.entry(source.id.clone()).or_default();
             let since = last_finished().map_or(0, |it| it.gave.max(it.left));
             if since > 0 {

@@ -1,9 +1,9 @@
 //! A payment is made once. If lines, a loop or an event bring the flow again to a place on the way to a payment, the next
 //! one is a repeat. Only the file can say otherwise: `paysFor` names what is paid, and another value is another payment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
 use super::{children, paid_at, way_for};
@@ -14,13 +14,15 @@ use crate::event::GuardedKept;
 use crate::instance::{Activity, ActivityState, Instance, Place, Visit, kept};
 use crate::key::LocalId;
 
-/// Marks the values of `paysFor` among those that a visit keeps. No variable begins so.
+/// Marks the values of `paysFor` among those that a visit keeps. No variable begins so. A visit can't have a field for
+/// them, because it is part of a released fact.
 const ITEM: &str = "paid for ";
 
 /// An element, and the run for an item that it is in.
 type Site = (ElementIndex, Option<LocalId>);
 
 /// What was paid at one visit, or is being paid.
+#[derive(Default)]
 struct Payment {
     nodes: Vec<String>,
     /// What `paysFor` named when it began, there and at the activities around it.
@@ -29,6 +31,10 @@ struct Payment {
     is_behind_round: bool,
     /// True if it was made in a run beside that of the payment which is due.
     is_beside: bool,
+    /// True if an event of an activity around it has led to the payment which is due.
+    is_before_event: bool,
+    /// True if the way to the payment which is due has rounds too.
+    is_before_round: bool,
     /// The revision of the visit.
     gave: u64,
 }
@@ -88,31 +94,73 @@ pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u
     let own = before(ctx, Some(branch), with_runs);
     // A skip frees one payment, so it must be newer than the last.
     let since = own.iter().map(|it| it.gave).max().unwrap_or_default();
-    let all = own.into_iter().chain(of_callers(ctx, with_runs));
-    let repeated = all.filter(|it| is_repeated(ctx, (branch, Some(here.element)), it));
-    repeated.map(|it| (it.nodes, since)).collect()
+    let all = Vec::from_iter(own.into_iter().chain(of_callers(ctx, with_runs)));
+    let repeated = all.iter().filter(|it| is_repeated(ctx, (branch, here.element), it, &all));
+    repeated.map(|it| (it.nodes.clone(), since)).collect()
 }
 
-/// The nodes of the newest payment, if another would repeat that.
+/// Says why `paysFor` does not free the payment of a branch.
+pub(super) fn hint(ctx: &Ctx<'_>, branch: LocalId, step: ElementIndex) -> String {
+    let names = names_at(ctx, step);
+    match names.iter().find(|it| value(ctx, branch, it).is_none()) {
+        Some(name) => format!("{name}, which says what is paid, has no value"),
+        None if names.is_empty() => {
+            "a step that pays for something else each time must name that in paysFor".to_owned()
+        }
+        None => format!("paysFor, which names {}, shows no new item", names.join(", ")),
+    }
+}
+
+/// The nodes of the newest payment, if the flow has come round for the same item.
 pub(super) fn left_at_end(ctx: &Ctx<'_>) -> Vec<String> {
+    if !ctx.model.has_calls() && choices::all(ctx).all(|it| ctx.state().visits(it) < 2) {
+        return Vec::new();
+    }
+    let is_same = |(name, paid): &(String, Value)| {
+        value(ctx, Instance::ROOT_BRANCH, name).as_ref() == Some(paid)
+    };
     let newest = before(ctx, None, false).into_iter().max_by_key(|it| it.gave);
-    let left = newest.filter(|it| is_repeated(ctx, (Instance::ROOT_BRANCH, None), it));
+    let left = newest.filter(|it| it.is_behind_round && it.item.iter().all(is_same));
     left.map_or(Vec::new(), |it| it.nodes)
 }
 
-fn is_repeated(ctx: &Ctx<'_>, at: (LocalId, Option<ElementIndex>), earlier: &Payment) -> bool {
-    let around = at.1.into_iter().flat_map(|it| ctx.model.around(it));
-    let own = Vec::from_iter(around.flat_map(|it| &ctx.element(it).extras().pays_for));
-    // A step that lacks its own item does not know what it pays for.
-    let is_other = |(name, paid): &(String, Value)| {
-        value(ctx, at.0, name).map_or(!own.contains(&name), |now| now != *paid)
+/// What `paysFor` names at a step and at the activities around it.
+fn names_at<'c>(ctx: &'c Ctx<'_>, step: ElementIndex) -> Vec<&'c str> {
+    let all = ctx.model.around(step).flat_map(|it| &ctx.element(it).extras().pays_for);
+    all.map(String::as_str).collect()
+}
+
+fn is_repeated(
+    ctx: &Ctx<'_>,
+    (branch, step): (LocalId, ElementIndex),
+    earlier: &Payment,
+    all: &[Payment],
+) -> bool {
+    let own = names_at(ctx, step);
+    let differs = |(name, paid): &(String, Value)| Some(value(ctx, branch, name)? != *paid);
+    // An item without a value is no new one, unless its loop is over, or another payment shows what the round is for.
+    let is_succeeded = |(name, paid): &(String, Value), by: &Payment| {
+        by.item.iter().any(|it| match it.0 == *name {
+            true => it.1 != *paid && !by.is_behind_round,
+            false => own.contains(&&*it.0) && differs(it) == Some(true),
+        })
     };
-    let is_same_step = at.1.is_some_and(|it| earlier.nodes.contains(&ctx.element(it).id));
-    let may_be_same = if earlier.is_beside { is_same_step } else { earlier.is_behind_round };
+    let is_other = |part: &(String, Value)| {
+        differs(part).unwrap_or_else(|| {
+            !own.contains(&&*part.0)
+                && (!earlier.is_before_round || all.iter().any(|by| is_succeeded(part, by)))
+        })
+    };
+    let is_same_step = earlier.nodes.contains(&ctx.element(step).id);
+    let has_same_names = own.iter().all(|name| earlier.item.iter().any(|it| it.0 == *name));
+    let may_be_same = match earlier.is_beside {
+        true => is_same_step || (has_same_names && !own.is_empty()),
+        false => earlier.is_behind_round || (earlier.is_before_event && has_same_names),
+    };
     may_be_same && !earlier.item.iter().any(is_other)
 }
 
-/// A variable or its member as a branch sees it, or else its caller. A number and its digits are the same.
+/// A variable or its member as a branch sees it, or else its caller. A number and its digits are the same, and case does not count.
 fn value(ctx: &Ctx<'_>, branch: LocalId, path: &str) -> Option<Value> {
     let mut parts = path.split('.');
     let Some(whole) = ctx.state().variable(branch, parts.next()?) else {
@@ -125,7 +173,8 @@ fn value(ctx: &Ctx<'_>, branch: LocalId, path: &str) -> Option<Value> {
     let plain = match found?.canonical() {
         Value::Null => return None,
         Value::Number(number) => Value::from(number.to_string().as_str()),
-        Value::String(text) => Value::from(Some(text.trim()).filter(|it| !it.is_empty())?),
+        Value::String(text) if text.trim().is_empty() => return None,
+        Value::String(text) => Value::from(text.trim().to_lowercase().as_str()),
         other => other,
     };
     Some(kept(&plain))
@@ -134,15 +183,30 @@ fn value(ctx: &Ctx<'_>, branch: LocalId, path: &str) -> Option<Value> {
 /// The payments that stand, also in calls, without that of a branch.
 fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
-    if !ctx.model.has_calls() && choices::all(ctx).all(|it| !pays(ctx.element(it))) {
+    // The only visit of the only step that pays has no other before it.
+    let visits = choices::all(ctx).filter(|it| pays(ctx.element(*it))).map(|it| state.visits(it));
+    let is_only = to.is_some_and(|it| {
+        state.branch(it).path.last().is_some_and(|it| pays(ctx.element(it.element)))
+    });
+    if !ctx.model.has_calls() && visits.sum::<u32>() <= u32::from(is_only) {
         return Vec::new();
     }
     let way = way_for(ctx, to.filter(|_| !with_runs));
-    let mut newest = BTreeMap::new();
+    let (mut newest, mut repeated) = (BTreeMap::new(), BTreeSet::new());
     for spot in &way {
-        let number = newest.entry(site(ctx, *spot)).or_default();
+        let site = site(ctx, *spot);
+        repeated.extend(newest.contains_key(&site).then_some(site));
+        let number = newest.entry(site).or_default();
         *number = spot.visit(state).number.max(*number);
     }
+    let own = to.map_or(Vec::new(), |it| way::current(definition, state, Some(it)));
+    let is_before_round = own.iter().any(|it| {
+        let element = ctx.element(it.visit(state).element);
+        let is_around =
+            || to.is_some_and(|to| state.branches_around(to).any(|own| own == it.branch));
+        element.extras().repeat.is_none() && repeated.contains(&site(ctx, *it)) && is_around()
+    });
+    let hosts = Vec::from_iter(own.iter().filter_map(|it| host(ctx, it.visit(state).element)));
     let is_own =
         |it: &Spot| Some(it.branch) == to && it.index + 1 == state.branch(it.branch).path.len();
     let found = way.into_iter().flat_map(|spot| {
@@ -152,11 +216,22 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
             it.item.extend(item.map(|it| (it.0.to_owned(), it.1.clone())));
             it.is_behind_round |= has_come_round(ctx, spot, &newest);
             it.is_beside = to.is_some_and(|to| way::are_apart(definition, state, to, spot.branch));
+            it.is_before_round = is_before_round;
+            it.is_before_event =
+                ctx.model.around(spot.visit(state).element).any(|it| hosts.contains(&it));
             it.gave = spot.visit(state).gave;
         }
         made
     });
     found.collect()
+}
+
+/// For a boundary event, the activity that it happens to.
+fn host(ctx: &Ctx<'_>, event: ElementIndex) -> Option<ElementIndex> {
+    match ctx.element(event).kind {
+        ElementKind::BoundaryEvent { host, .. } => Some(host),
+        _ => None,
+    }
 }
 
 fn site(ctx: &Ctx<'_>, spot: Spot) -> Site {
@@ -190,20 +265,15 @@ fn made_at(ctx: &Ctx<'_>, spot: Spot) -> Vec<Payment> {
         true => vec![ctx.element(visit.element).id.clone()],
         false => paid_at(ctx, visit),
     };
-    if nodes.is_empty() {
-        return Vec::new();
-    }
-    let inside = |it: &_| called::inside(ctx, *it, |there| before(there, None, false));
+    // An open call may offer a payment that nobody has tried yet.
+    let inside = |it: &_| {
+        let counts = |there: &Ctx<'_>| !nodes.is_empty() || there.state().outcome().is_none();
+        called::inside(ctx, *it, |there| counts(there).then(|| before(there, None, false)))?
+    };
     let mut found =
         Vec::from_iter(record.into_iter().flat_map(children).filter_map(inside).flatten());
-    if found.is_empty() {
-        found.push(Payment {
-            nodes,
-            item: Vec::new(),
-            is_behind_round: false,
-            is_beside: false,
-            gave: 0,
-        });
+    if found.is_empty() && !nodes.is_empty() {
+        found.push(Payment { nodes, ..Payment::default() });
     }
     found
 }

@@ -20,7 +20,7 @@ use crate::directory::Directory;
 use crate::event::RulesInherited;
 use crate::instance::Instance;
 use crate::key::LocalId;
-use crate::model::{self, Model};
+use crate::model::Model;
 
 /// A rule that holds.
 pub(super) struct Binding {
@@ -307,8 +307,7 @@ impl Binding {
 /// These values of an instance as its scripts and tables would compute them now, if people have changed a source since.
 pub(super) fn with_scripts_run_again(ctx: &Ctx<'_>, values: &Variables) -> Option<Variables> {
     let state = ctx.state();
-    let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
-    if !state.account().has_changes() || !results.any(|it| values.contains_key(it)) {
+    if !state.account().has_changes() || !calls::computed(ctx).iter().any(|it| values.contains_key(&**it)) {
         return None;
     }
     let changes = state.account().changes_since(0).filter(|it| it.is_by_person());

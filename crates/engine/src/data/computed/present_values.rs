@@ -11,6 +11,7 @@ use super::recompute::{Anew, anew, gives, makes};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
+use crate::data::fields::calculate::add_calculated;
 use crate::instance::{DECISION, Instance, Visit};
 use crate::key::LocalId;
 
@@ -78,6 +79,20 @@ impl<'a> ByNow<'a> {
             } else {
                 self.made.insert(name, is_told.then_some(value));
             }
+        }
+        if is_touched {
+            self.calculate(ctx);
+        }
+    }
+
+    /// The fields of the form follow the results.
+    fn calculate(&mut self, ctx: &Ctx<'_>) {
+        let (known, held) = (self.values(), &ctx.state().region(Instance::ROOT_REGION).variables);
+        let mut all = known.clone();
+        add_calculated(ctx.model, ctx.limits, held, &mut all);
+        for (name, value) in all.into_iter().filter(|it| known.get(&it.0) != Some(&it.1)) {
+            self.touched.insert(name.clone());
+            self.made.insert(name, Some(value));
         }
     }
 
