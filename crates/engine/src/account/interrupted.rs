@@ -219,9 +219,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             || (counts && objections::has_refused_the_same(ctx, *node))
             || (is_paid && objections::may_have_forgotten(ctx, *node))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
-                is_meanwhile(at)
-                    && last.is_none_or(|last| last.number < visit)
-                    && counts
+                is_meanwhile(at) && last.is_none_or(|last| last.number < visit) && counts
             })
     };
     let decides = |node: &ElementIndex| {

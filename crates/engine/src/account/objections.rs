@@ -71,7 +71,8 @@ fn last_since_initiator<'c>(ctx: &'c Ctx<'_>, node: ElementIndex) -> Option<&'c 
         return None;
     }
     let visits = state.visits_that_stand().into_iter().map(|it| it.1);
-    let decided = visits.filter(|it| it.element == node && (it.done.is_some() || !it.called.is_empty()));
+    let decided =
+        visits.filter(|it| it.element == node && (it.done.is_some() || !it.called.is_empty()));
     decided.max_by_key(|it| it.gave).filter(|it| it.gave > earlier_call::with_initiator_at(state))
 }
 
@@ -96,7 +97,9 @@ pub(crate) fn needs_person(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
         (undoer(it).is_some() || it.undone.as_ref().is_some_and(is_moved)) && objects(ctx, node, it)
     };
     rules_of(ctx, node).on_reject != OnReject::Line
-        && (!unanswered(ctx, node, counts).is_empty() || may_have_forgotten(ctx, node) || has_refused_the_same(ctx, node))
+        && (!unanswered(ctx, node, counts).is_empty()
+            || may_have_forgotten(ctx, node)
+            || has_refused_the_same(ctx, node))
 }
 
 /// True if what people have said at a node was undone since the last new submit, and a refusal may be among the

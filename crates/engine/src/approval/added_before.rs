@@ -60,7 +60,8 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
                 || it.is_retracted
                 || is_done_again(ctx, node)
                 || is_same_round()
-                || was_to_come_straight_back(ctx, branch, node, it.until)
+                || (it.approved_at.is_none()
+                    && was_to_come_straight_back(ctx, branch, node, it.until))
                 || has_refused())
     };
     let own = state.added_at((branch, node)).filter(stays).map(|it| it.1.clone());
@@ -75,7 +76,12 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 }
 
 /// True if a return from a node has promised that since a revision, although the way was then walked again.
-fn was_to_come_straight_back(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> bool {
+fn was_to_come_straight_back(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    since: u64,
+) -> bool {
     ctx.state().branch(branch).path.iter().filter(|it| it.gave >= since).any(|visit| {
         let last = visit.straight_back.as_ref().and_then(|it| it.between.last());
         last.is_some_and(|it| it.element == node)

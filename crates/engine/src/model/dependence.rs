@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use bpmn::{
-    Definition, Element, ElementIndex, ElementKind, Expression, FormField, Mapping, MappingSource, Repeat,
-    Text,
+    Definition, Element, ElementIndex, ElementKind, Expression, FormField, Mapping, MappingSource,
+    Repeat, Text,
 };
 use expr::Value;
 

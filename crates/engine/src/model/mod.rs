@@ -28,10 +28,10 @@ use expr::Program;
 use crate::data::computed;
 use crate::limits::Limits;
 
+pub(crate) use dependence::formulas;
 use form::ReadyForm;
 use parallel_runs::RunNames;
 use readers::Reader;
-pub(crate) use dependence::formulas;
 pub(crate) use sources::Role;
 pub(crate) use table_outputs::has_unknown_outputs;
 

@@ -17,6 +17,8 @@ mod thrown_payments;
 mod refusals_under_way;
 mod paid_before;
 mod paid_once;
+mod mixed_results;
+mod silence;
 mod listened_copies;
 mod listened_results;
 mod standing_orders;

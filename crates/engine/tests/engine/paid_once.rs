@@ -186,14 +186,20 @@ fn an_item_that_a_list_has_twice_is_paid_once() {
 fn an_event_of_a_payment_leads_to_no_second_one() {
     let confirmed = "p\nsub p -> e {\nstart ps -> pay\njob pay pays=true KEY -> w\nuser w who=wil -> pe\nend pe\n}
         boundary t on=p duration=PT1H -> hand";
-    let open = "pay\nuser pay who=tom pays=true KEY -> e\nboundary t on=pay duration=PT1H keep -> hand";
+    let open =
+        "pay\nuser pay who=tom pays=true KEY -> e\nboundary t on=pay duration=PT1H keep -> hand";
     for (process, acts) in [(confirmed, "complete-job pay; wait 3600000"), (open, "wait 3600000")] {
-        for (first, second, stops) in
-            [("", "", 1), ("paysFor=n", "paysFor=n", 1), ("paysFor=n", "", 1), ("", "paysFor=urgent", 0)]
-        {
+        for (first, second, stops) in [
+            ("", "", 1),
+            ("paysFor=n", "paysFor=n", 1),
+            ("paysFor=n", "", 1),
+            ("", "paysFor=urgent", 0),
+        ] {
             let process = process.replace("KEY", first);
-            let mut family =
-                approved(&format!("{process}\nuser hand who=tim pays=true {second} -> e\nend e"), IDLE);
+            let mut family = approved(
+                &format!("{process}\nuser hand who=tim pays=true {second} -> e\nend e"),
+                IDLE,
+            );
             family.caller(acts);
             assert_eq!(family.members[0].instance.incidents().len(), stops, "{process}, {second}");
         }
@@ -203,7 +209,8 @@ fn an_event_of_a_payment_leads_to_no_second_one() {
 #[test]
 fn a_call_finds_the_open_payment_of_another() {
     let called = "start s -> pay\nuser pay who=tom pays=true paysFor=n -> e\nend e";
-    let process = "w\nuser w who=wil -> e\nboundary m on=w message=m keep -> c\nCALL\nflow c -> e\nend e";
+    let process =
+        "w\nuser w who=wil -> e\nboundary m on=w message=m keep -> c\nCALL\nflow c -> e\nend e";
     for (next, stops) in [("", 1), ("$n=2", 0)] {
         let mut family = approved(process, called);
         family.caller(&format!("message m; message m {next}"));

@@ -17,15 +17,18 @@ pub(crate) fn computes(ctx: &Ctx<'_>, model: &Model, element: ElementIndex, name
     let mut further = Vec::new();
     computes_itself(ctx, (model, element), name, &mut further)
         || is_any_of(ctx, further, |called, name, further| {
-            called.field(name).is_some_and(|it| it.calculate.is_some() && model.field(name).is_none_or(|own| own.calculate.is_none()))
-                || elements(called).any(|it| computes_itself(ctx, (called, it), name, further))
+            called.field(name).is_some_and(|it| {
+                it.calculate.is_some()
+                    && model.field(name).is_none_or(|own| own.calculate.is_none())
+            }) || elements(called).any(|it| computes_itself(ctx, (called, it), name, further))
         })
 }
 
 /// The results of the steps and calls of a process, with the fields that follow from them.
 pub(crate) fn computed(ctx: &Ctx<'_>) -> BTreeSet<String> {
     let own = ctx.model.definition().elements.iter().flat_map(model::results).map(str::to_owned);
-    ctx.model.with_fields(own.chain(calls_of(ctx).flat_map(|it| results_of_call(ctx, it))).collect())
+    ctx.model
+        .with_fields(own.chain(calls_of(ctx).flat_map(|it| results_of_call(ctx, it))).collect())
 }
 
 /// A variable, with all that the process and those that it calls may make of it.

@@ -171,13 +171,19 @@ impl Walk<'_, '_> {
             let value = |it| evaluate::value_with(ctx, branch, it, &known).ok();
             let has_columns = field.columns.iter().any(|it| it.calculate.is_some());
             let now = || match &field.calculate {
-                _ if field.show.as_ref().is_some_and(|it| value(it) != Some(Value::Bool(true))) => Some(Value::Null),
+                _ if field.show.as_ref().is_some_and(|it| value(it) != Some(Value::Bool(true))) => {
+                    Some(Value::Null)
+                }
                 Some(formula) => value(formula),
                 None => ctx.state().variable(branch, &name).filter(|_| !has_columns).cloned(),
             };
             // A field that is entered, and stays as it is, is no result.
-            let stays = || field.calculate.is_none() && !has_columns
-                && now().as_ref().unwrap_or(&Value::Null) == ctx.state().variable(branch, &name).unwrap_or(&Value::Null);
+            let stays = || {
+                field.calculate.is_none()
+                    && !has_columns
+                    && now().as_ref().unwrap_or(&Value::Null)
+                        == ctx.state().variable(branch, &name).unwrap_or(&Value::Null)
+            };
             match cause.filter(|it| !it.is_known() || !stays()) {
                 Some(cause) => self.values.set([cause.makes(&name, now(), u64::MAX)]),
                 None if field.calculate.is_some() => self.values.set([(name, None)]),
@@ -197,9 +203,14 @@ impl Walk<'_, '_> {
         let began = began_at(ctx.state(), step.spot);
         let mut given = self.and_later(self.seen(step, began), step);
         // What it has handed back itself is no news to it.
-        let own = given
-            .sources()
-            .filter(|it| ctx.state().writer_of(it).is_some_and(|it| it.vote == step.visit.gave));
+        let (state, Visit { gave, left, .. }) = (ctx.state(), step.visit);
+        let own = given.sources().filter(|name| {
+            let is_kept = || {
+                rests::changed(state, step.spot.branch, *left, 0).iter().all(|it| it.name != **name)
+            };
+            state.writer_of(name).is_some_and(|it| it.vote == *gave)
+                || (state.account().was_changed(name, *gave, *left) && is_kept())
+        });
         given.set(self.values.of(own.cloned().collect::<Vec<_>>()));
         let names = given.names().flat_map(|name| calls::handed(ctx.model, element, name));
         let names: Vec<String> = names.collect();

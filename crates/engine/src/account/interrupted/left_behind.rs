@@ -216,8 +216,11 @@ fn by_race(ctx: &Ctx<'_>, spot: Spot) -> Option<Cut> {
 fn cut_off(ctx: &Ctx<'_>, spot: Spot) -> Option<(Spot, Cut)> {
     let state = ctx.state();
     let branch = state.branch(spot.branch);
+    let last = ctx.element(spot.visit(state).element);
+    let has_ended = matches!(&last.kind, ElementKind::EndEvent(end) if end.throws.is_empty())
+        && branch.at.is_over();
     // Nobody waits for a reminder.
-    if !is_last(state, spot) || (branch.beside.is_some() && !branch.at.is_over()) {
+    if !is_last(state, spot) || has_ended || (branch.beside.is_some() && !branch.at.is_over()) {
         return None;
     }
     let whole = gone_on_from(state, spot)?;

@@ -16,7 +16,12 @@ type Objectors = BTreeMap<String, BTreeSet<String>>;
 
 /// True if a task, or one in the instances of a call that were broken off, had such a word at a revision. A
 /// reject counts only if something is at stake.
-pub(super) fn has_objection(ctx: &Ctx<'_>, node: ElementIndex, until: u64, is_at_stake: bool) -> bool {
+pub(super) fn has_objection(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    until: u64,
+    is_at_stake: bool,
+) -> bool {
     let mut objectors = Objectors::new();
     follow(ctx, node, (until, is_at_stake), &mut objectors);
     objectors.values().any(|it| !it.is_empty())
@@ -45,7 +50,8 @@ fn follow(
             }
         }
         ElementKind::UserTask(_) => {
-            let counts_rejects = is_at_stake && matches!(rules_of(ctx, node).mode, Mode::Vote { .. });
+            let counts_rejects =
+                is_at_stake && matches!(rules_of(ctx, node).mode, Mode::Vote { .. });
             let people = objectors.entry(source.id.clone()).or_default();
             let since = last_finished().map_or(0, |it| it.gave.max(it.left));
             if since > 0 {

@@ -307,7 +307,9 @@ impl Binding {
 /// These values of an instance as its scripts and tables would compute them now, if people have changed a source since.
 pub(super) fn with_scripts_run_again(ctx: &Ctx<'_>, values: &Variables) -> Option<Variables> {
     let state = ctx.state();
-    if !state.account().has_changes() || !calls::computed(ctx).iter().any(|it| values.contains_key(&**it)) {
+    if !state.account().has_changes()
+        || !calls::computed(ctx).iter().any(|it| values.contains_key(&**it))
+    {
         return None;
     }
     let changes = state.account().changes_since(0).filter(|it| it.is_by_person());

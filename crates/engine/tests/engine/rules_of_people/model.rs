@@ -155,7 +155,8 @@ impl Vote {
         }
     }
 
-    /// A retract has ended an earlier vote. Whoever was added there, and had not approved, takes part again: with the
+    /// A retract has ended an earlier vote, or the flow was to come straight back to it.
+    /// Whoever was added there, and had not approved, takes part again: with the
     /// same person if the file names that one, and otherwise at the end.
     pub(crate) fn keep_added(&mut self, earlier: &Self) {
         for unit in &earlier.units {

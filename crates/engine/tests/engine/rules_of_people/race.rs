@@ -242,12 +242,13 @@ impl Race {
         if amount != self.returned_with && interrupted.void_who_saw_another(amount) {
             back = back.filter(|at| *at == At::Vote);
         }
+        let promised = (self.straight == Some(At::Vote)).then(|| self.interrupted.clone());
         match back {
             Some(at) => (self.vote, self.at) = (interrupted, at),
             None => (self.vote, self.at) = (self.plan.vote(amount), At::Vote),
         }
-        if let Some(retracted) = self.retracted.take().filter(|_| back.is_none()) {
-            self.vote.keep_added(&retracted);
+        if let Some(earlier) = self.retracted.take().or(promised).filter(|_| back.is_none()) {
+            self.vote.keep_added(&earlier);
         }
         self.vote.amount = amount;
         self.just_submitted = self.at == At::Vote;

@@ -1,0 +1,65 @@
+//! Silence does not overrule a reject, unless the request has changed or has been with the initiator.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+
+const HOUR: &str = "wait 3600000";
+
+fn after(process: &str, called: &str, acts: &str) -> Family {
+    let mut family = Family::start(process, called);
+    family.members[0].may_stop = true;
+    family.caller(acts);
+    family
+}
+
+#[test]
+fn a_line_back_with_the_same_request_needs_a_person() {
+    for guard in [
+        "user p who=cfo +guarded=amount deadline=PT1H/pass -> x",
+        "user p who=cfo +guarded=amount -> x\nboundary t on=p duration=PT1H -> pay",
+        "sub p -> x {\nstart ps -> a\nuser a who=cfo +guarded=amount -> pe\nend pe\n}\nboundary t on=p duration=PT1H -> pay",
+    ] {
+        let node = if guard.starts_with("sub") { "a" } else { "p" };
+        for (who, change, is_paid) in
+            [("bob", "", false), ("bob", "$amount=5", true), ("ines", "", true)]
+        {
+            let process = format!(
+                "start s -> p\n{guard}\nxor x -> d [= decision = \"reject\"], pay default
+                user d who={who} -> p\njob pay pays=true -> e\nend e"
+            );
+            let acts = format!(
+                "complete {node} user=cfo decision=reject; complete d user={who} {change}; {HOUR}"
+            );
+            assert_eq!(
+                after(&process, IDLE, &acts).state() == "pay",
+                is_paid,
+                "{guard}, {who} {change}"
+            );
+        }
+    }
+}
+
+#[test]
+fn an_event_drops_no_reject_of_a_guard_even_without_a_payment() {
+    for (rules, acts) in [
+        ("who=u1,u2,u3 +mode=vote +passAt=2", "complete a user=u1 decision=reject;"),
+        ("who=u1 +onReject=d", "complete a user=u1 decision=reject; complete d user=bob;"),
+    ] {
+        let process = format!(
+            "start s -> d\nuser d who=bob -> a\nuser a {rules} +guarded=amount -> e
+            boundary t on=a duration=PT1H -> e\nend e"
+        );
+        for (acts, stops) in [(acts, 1), ("", 0)] {
+            let family = after(&process, IDLE, &format!("complete d user=bob; {acts} {HOUR}"));
+            assert_eq!(family.members[0].instance.incidents().len(), stops, "{rules}, {acts}");
+        }
+    }
+}
+
+#[test]
+fn an_added_approver_stays_if_the_request_was_to_come_straight_back() {
+    let process = "start s -> d\nuser d who=ines -> a\nuser a who=ann +guarded=amount -> e\nend e";
+    let acts = "complete d user=ines; add a user=ann who=law; return a user=law to=initiator resubmit=straight_back; \
+        complete d user=ines $amount=90000; complete a user=law";
+    assert_eq!(after(process, IDLE, acts).state(), "a");
+}
