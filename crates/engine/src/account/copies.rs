@@ -2,8 +2,9 @@
 //! check lets only the one go out that was approved.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Repeat, Text};
 use expr::Value;
 
 use super::{Entry, calls, derived, elsewhere, interrupted, locals, rests, rules, waivers, way};
@@ -109,11 +110,34 @@ fn map_back(ctx: &Ctx<'_>, then: &mut Ctx<'_>, (levels, name): Local<'_>) -> Vec
             let read = ctx.model.read_by_mappings(std::slice::from_ref(it));
             read.filter(|source| ctx.model.copies(it, source))
         });
-        let sources: Variables = sources.map(|it| (it.clone(), value.clone())).collect();
+        let mut sources: Variables = sources.map(|it| (it.clone(), value.clone())).collect();
+        sources.extend(with_items_of_runs(ctx, *spot, &names));
         then.set_variables_around(spot.branch, &sources);
         names.extend(sources.keys().map(ToString::to_string));
     }
     names
+}
+
+/// The list that a run goes over, with the items that its runs have now, if the item is one of these variables.
+fn with_items_of_runs(ctx: &Ctx<'_>, run: Spot, names: &[String]) -> Option<(Arc<str>, Value)> {
+    let (state, element) = (ctx.state(), run.visit(ctx.state()).element);
+    let Some(Repeat::MultiInstance(rules)) = &ctx.element(element).extras().repeat else {
+        return None;
+    };
+    let item = rules.element_variable.as_ref().filter(|it| names.contains(it))?;
+    let list = match rules.collection.as_ref()? {
+        Text::Literal(name) => name.as_str(),
+        Text::Expression(list) => ctx.model.read_by(list).find(|it| ctx.model.is_only(list, it))?,
+    };
+    let Value::List(items) = state.variable(run.branch, list)? else { return None };
+    let runs = &state.region(state.branch(run.branch).region).branches;
+    let now = items.iter().enumerate().map(|(at, old)| {
+        runs.get(at)
+            .and_then(|it| state.branch(*it).locals.get(item.as_str()))
+            .unwrap_or(old)
+            .clone()
+    });
+    Some((list.into(), Value::List(Arc::new(now.collect()))))
 }
 
 /// The visits of the sub-processes with copies around a branch, from the inside out. Each has the branch that sees

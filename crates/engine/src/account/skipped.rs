@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use expr::Value;
 
-use super::{refusals, rests};
+use super::{refusals, rests, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -28,7 +28,10 @@ fn earlier<'c>(
     if !is_skip(skip) || skip.number < 2 {
         return None;
     }
-    let way = state.way().into_iter().filter(|it| !state.is_of_another_run(it.0, branch));
+    let way = state.way().into_iter().filter(|it| {
+        !state.is_of_another_run(it.0, branch)
+            && !way::are_apart(ctx.model.definition(), state, it.0, branch)
+    });
     let visits = way.map(|(branch, index)| Spot { branch, index }.visit(state));
     let decided = visits.filter(|it| it.element == node && it.done.is_some() && !is_skip(it));
     let last = decided.max_by_key(|it| it.number).filter(|it| !refusals::is_refused(ctx, it))?;

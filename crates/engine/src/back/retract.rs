@@ -172,7 +172,15 @@ fn decided(ctx: &Ctx<'_>, wanted: &Wanted, operator: &Operator) -> Result<Spot, 
     let is_meant = |spot: &Spot| {
         let visit = spot.visit(state);
         let Some(done) = &visit.done else { return false };
-        let of_node = wanted.element == Some(visit.element);
+        // A work item names one run of a repeated activity.
+        let is_of_run = |item| {
+            visit.decided.iter().any(|it| it.task == item)
+                || ctx
+                    .model
+                    .around(visit.element)
+                    .all(|it| ctx.element(it).extras().repeat.is_none())
+        };
+        let of_node = wanted.element == Some(visit.element) && wanted.task.is_none_or(is_of_run);
         of_node || (wanted.task.is_some() && done.task == wanted.task)
     };
     let newest = |spot: &Spot| {

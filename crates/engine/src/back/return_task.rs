@@ -17,9 +17,9 @@ use crate::data::fields::examine::Occasion;
 use crate::data::form;
 use crate::element::repetition;
 use crate::event::{
-    BackKind, BackTo, BranchReadmitted, ClosedHow, IncidentCode, ItemChange, ItemChanged, ItemUnit,
-    NewItem, NodeEntered, Readmission, SiblingPolicy, StraightBack, StraightBackPlanned, TaskData,
-    TaskOpened, TaskOrigin, Undone, WentBack,
+    BackKind, BackTo, BranchReadmitted, CallerPath, ClosedHow, IncidentCode, ItemChange,
+    ItemChanged, ItemUnit, NewItem, NodeEntered, Readmission, SiblingPolicy, StraightBack,
+    StraightBackPlanned, TaskData, TaskOpened, TaskOrigin, Undone, WentBack,
 };
 use crate::instance::{Instance, Stage, Task, WorkItem};
 use crate::key::LocalId;
@@ -105,16 +105,24 @@ pub(crate) fn return_task(
         return previous_signer::step_back(ctx, item, operator, reason, variables);
     }
     let siblings = siblings_of(rules).or(*siblings);
-    let (candidate, starts_anew) = match destination(ctx, branch, rules, to)? {
-        Destination::Own { candidate, starts_anew } => (candidate, starts_anew),
-        Destination::OfCaller(node) => {
-            if !is_only_a_vote(ctx, item, operator, reason) {
-                warn_of_values(ctx, branch, variables);
-                leave_to_caller(ctx, (branch, Some(item)), &node, siblings, &operator.user, reason);
+    let (candidate, starts_anew) =
+        match destination(ctx, branch, rules, to, ctx.state().caller_path())? {
+            Destination::Own { candidate, starts_anew } => (candidate, starts_anew),
+            Destination::OfCaller(node) => {
+                if !is_only_a_vote(ctx, item, operator, reason) {
+                    warn_of_values(ctx, branch, variables);
+                    leave_to_caller(
+                        ctx,
+                        (branch, Some(item)),
+                        &node,
+                        siblings,
+                        &operator.user,
+                        reason,
+                    );
+                }
+                return Ok(());
             }
-            return Ok(());
-        }
-    };
+        };
     let straight_back = match resubmit {
         Some(resubmit) => *resubmit == Resubmission::StraightBack,
         None => rules.back.resubmit == Resubmit::StraightBack,
@@ -152,10 +160,11 @@ fn destination(
     branch: LocalId,
     rules: &Approval,
     to: &BackTo,
+    of_callers: Option<&CallerPath>,
 ) -> Result<Destination, Rejection> {
     let found = targets(ctx.library, ctx.model, ctx.state(), branch, rules);
     if !rules.back.is_forbidden()
-        && let Some(node) = return_to_caller::node_of_caller(ctx, &found, to)?
+        && let Some(node) = return_to_caller::node_of_caller(ctx, of_callers, &found, to)?
     {
         return Ok(Destination::OfCaller(node));
     }
@@ -231,7 +240,10 @@ pub(crate) fn reject(
     let rules = &*rules;
     let operator = by.unwrap_or_default();
     let siblings = siblings_of(rules).or(Some(SiblingPolicy::Cancel));
-    let (candidate, starts_anew) = match destination(ctx, branch, rules, &wanted) {
+    let out_of_forks =
+        rules.back.out_of_parallel.then(|| return_to_caller::path_out_of_forks(ctx)).flatten();
+    let of_callers = out_of_forks.as_ref().or(ctx.state().caller_path());
+    let (candidate, starts_anew) = match destination(ctx, branch, rules, &wanted, of_callers) {
         Ok(Destination::Own { candidate, starts_anew }) => (candidate, starts_anew),
         Ok(Destination::OfCaller(node)) => {
             return leave_to_caller(ctx, (branch, None), &node, siblings, operator, reason);

@@ -2,6 +2,7 @@
 
 use bpmn::{Approval, ElementIndex};
 
+use crate::account::calls;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::element::{call_activity, repetition};
@@ -25,12 +26,38 @@ const RETURNED: &str = "returned";
 
 /// Nodes of this instance, and of its callers, that a called instance may return to.
 pub(crate) fn caller_path(ctx: &Ctx<'_>, branch: LocalId, call: ElementIndex) -> CallerPath {
-    let state = ctx.state();
-    let found = targets(ctx.library, ctx.model, state, branch, Approval::PLAIN);
+    path_by(ctx, (branch, call), Approval::PLAIN, ctx.state().caller_path())
+}
+
+/// Those that an `onReject` with `outOfParallel` may lead to.
+pub(crate) fn path_out_of_forks(ctx: &Ctx<'_>) -> Option<CallerPath> {
+    calls::in_caller(ctx, |caller, call| {
+        path_by(
+            caller,
+            (call.branch, call.element),
+            &out_of_forks(),
+            path_out_of_forks(caller).as_ref(),
+        )
+    })
+}
+
+fn out_of_forks() -> Approval {
+    let mut rules = Approval::PLAIN.clone();
+    rules.back.out_of_parallel = true;
+    rules
+}
+
+fn path_by(
+    ctx: &Ctx<'_>,
+    (branch, call): (LocalId, ElementIndex),
+    rules: &Approval,
+    above: Option<&CallerPath>,
+) -> CallerPath {
+    let found = targets(ctx.library, ctx.model, ctx.state(), branch, rules);
     let mut nodes: Vec<String> =
         found.allowed.iter().map(|it| it.id(ctx.model).to_owned()).collect();
     let mut has_initiator = found.allows_initiator();
-    if let Some(above) = state.caller_path().filter(|above| above.runs == 1) {
+    if let Some(above) = above.filter(|above| above.runs == 1) {
         let more = above.nodes.iter().filter(|node| !nodes.contains(node));
         nodes = nodes.iter().chain(more).cloned().collect();
         has_initiator |= above.has_initiator;
@@ -53,10 +80,11 @@ fn runs(ctx: &Ctx<'_>, branch: LocalId) -> u32 {
 /// If the call has several instances, because a single one of them can't be returned.
 pub(crate) fn node_of_caller(
     ctx: &Ctx<'_>,
+    path: Option<&CallerPath>,
     own: &Targets,
     to: &BackTo,
 ) -> Result<Option<String>, Rejection> {
-    let Some(path) = ctx.state().caller_path() else { return Ok(None) };
+    let Some(path) = path else { return Ok(None) };
     let node = match to {
         BackTo::Node(id) if own.allows(ctx.model, id) => None,
         BackTo::Node(id) => path.nodes.iter().find(|node| *node == id).cloned(),
@@ -157,10 +185,12 @@ pub(crate) fn child_returned(
 ) {
     let activity = ctx.state().activity(call).expect("the caller has seen that it is open");
     let (branch, element) = (activity.branch, activity.element);
-    let found = targets(ctx.library, ctx.model, ctx.state(), branch, Approval::PLAIN);
+    // The called instance has checked whether it may leave a fork.
+    let found = targets(ctx.library, ctx.model, ctx.state(), branch, &out_of_forks());
     let wanted = if to == INITIATOR { BackTo::Initiator } else { BackTo::Node(to.to_owned()) };
     let candidate = found.find(ctx.model, ctx.state(), &wanted);
-    let above = node_of_caller(ctx, &found, &wanted);
+    let path = path_out_of_forks(ctx);
+    let above = node_of_caller(ctx, path.as_ref().or(ctx.state().caller_path()), &found, &wanted);
     if candidate.is_err() && matches!(above, Ok(Some(_))) {
         tell_to_caller(ctx, branch, None, operator, reason);
     }

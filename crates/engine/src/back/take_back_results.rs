@@ -37,7 +37,14 @@ pub(super) fn of<'v>(
     let undone = straight_back::with_kept_ways(ctx.state(), undone);
     let mut values = before(ctx, &undone);
     values.extend(before_reuse(ctx, &undone));
-    values.retain(|(_, name), _| !causes.iter().any(|it| **it == **name) || ctx.model.grows(name));
+    // An event beside the flow does not come again.
+    let grows = |name: &str| {
+        ctx.model.grows(name)
+            && undone
+                .iter()
+                .all(|it| ctx.model.is_main(it.element) || !makes(ctx, it.element, name))
+    };
+    values.retain(|(_, name), _| !causes.iter().any(|it| **it == **name) || grows(name));
     values.extend(counts::without(ctx, &undone));
     let level = rewind::of_chain(ctx, &undone);
     values.retain(|(_, name), _| level.is_empty() || !rewind::counts_rounds(ctx, &undone, name));

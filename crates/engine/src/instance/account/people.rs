@@ -229,8 +229,20 @@ impl Instance {
     /// Each run of a repeated activity has people of its own.
     pub(super) fn is_same_task(&self, earlier: Site, now: Site) -> bool {
         earlier.1 == now.1
-            && !self.is_of_another_run(earlier.0, now.0)
+            && self.is_of_same_runs(earlier.0, now.0)
             && self.heirs_around(now.0, earlier.0).all(|(place, heirs)| heirs.contains(&place))
+    }
+
+    /// A retract drops the later runs of a sequence. The run that takes the place of one is the same.
+    fn is_of_same_runs(&self, earlier: LocalId, now: LocalId) -> bool {
+        self.branches_around(now).filter(|it| self.plan_of(*it).is_some()).all(|run| {
+            let region = self.branch(run).region;
+            let place =
+                |it| self.region(region).branches.binary_search(&it).unwrap_or_else(|at| at);
+            let mut others =
+                self.branches_around(earlier).filter(|it| self.branch(*it).region == region);
+            others.all(|it| place(it) == place(run))
+        })
     }
 
     /// The place of each open run around a branch, and the places that stand for the run of an earlier branch, if
