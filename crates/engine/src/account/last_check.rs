@@ -70,11 +70,17 @@ fn failed_checks(ctx: &Ctx<'_>) -> Option<Entry> {
 /// needs the line to have read it.
 pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
     let mut found = approvals_missing_at(ctx, branch, element);
-    if pays(ctx.element(element)) && !is_handler(ctx.state(), branch) {
+    if pays(ctx.element(element)) && !is_in_handler(ctx, branch) {
         let is_ordinary = || can_approve(ctx.model.definition(), Point::In(element), None);
         found.extend(paid_before::before_payment(ctx, branch, element).filter(|_| is_ordinary()));
     }
     found
+}
+
+/// True in a compensation handler, also in a process that one calls.
+fn is_in_handler(ctx: &Ctx<'_>, branch: LocalId) -> bool {
+    is_handler(ctx.state(), branch)
+        || calls::in_caller(ctx, |it, call| is_in_handler(it, call.branch)) == Some(true)
 }
 
 fn approvals_missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {

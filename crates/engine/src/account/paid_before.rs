@@ -1,6 +1,7 @@
 //! Going back undoes no payment unless a handler has finished. Whatever has led the flow back, and whichever way it takes
 //! then, only an administrator lets another payment follow, or the request end with other values than were paid.
 
+mod refunds;
 mod released;
 pub(crate) mod rounds;
 
@@ -15,7 +16,7 @@ use super::{
     waivers, way,
 };
 use crate::approval::valid_decisions;
-use crate::back::{Held, Spot, effects};
+use crate::back::{Held, Spot};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{DebtKind, Fate, Waived};
@@ -306,7 +307,7 @@ fn dropped_with_calls(ctx: &Ctx<'_>) -> Vec<String> {
 /// The nodes that have paid in the work of a visit, or may have, unless a handler undoes that.
 fn made(ctx: &Ctx<'_>, visit: VisitId, record: &EffectRecord) -> Vec<String> {
     let source = ctx.element(visit.0);
-    if record.undoes.is_some() || effects::is_undone(ctx, visit) {
+    if record.undoes.is_some() || refunds::is_undone(ctx, visit) {
         return Vec::new();
     }
     let all = |there: &Ctx<'_>| {
@@ -366,7 +367,7 @@ fn is_refunded(ctx: &Ctx<'_>, task: ElementIndex, since: u64) -> bool {
     let mut around = ctx.state().effects().records().iter().filter(|(visit, it)| {
         it.revision > since && ctx.model.around(task).any(|it| it == visit.0)
     });
-    around.any(|it| effects::is_undone(ctx, *it.0))
+    around.any(|it| refunds::is_undone(ctx, *it.0))
 }
 
 fn id(ctx: &Ctx<'_>, vote: &Transition) -> String {

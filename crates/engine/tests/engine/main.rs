@@ -17,6 +17,7 @@ mod thrown_payments;
 mod refusals_under_way;
 mod paid_before;
 mod paid_once;
+mod failed_refunds;
 mod invoice_lines;
 mod mixed_results;
 mod silence;
