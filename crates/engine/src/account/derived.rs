@@ -22,7 +22,7 @@ use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
 use super::interrupted::left_behind::LeftBehind;
 use super::rests::turned;
-use super::{Entry, calls, copies, dropped, locals, rests, reused, times, way};
+use super::{Entry, calls, copies, locals, rests, reused, times, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -458,26 +458,6 @@ impl<'w, 'a> Walk<'w, 'a> {
         });
         for (guard, cause) in guarded.collect::<Vec<_>>() {
             self.judge(step, Some(cause), &LeftOut::of(guard));
-        }
-    }
-
-    /// A result is true even if its guard is left out for the old value and for the new one.
-    fn judge_unasked(&mut self) {
-        let (ctx, state) = (self.ctx, self.ctx.state());
-        self.values.forget_replaced(state, u64::MAX);
-        for (name, it) in self.values.differing(state, Instance::ROOT_BRANCH) {
-            let is_unasked = |node| {
-                rests::guards(ctx, node, name)
-                    && dropped::is_left_out(ctx, node)
-                    && !state.account().is_passed_over_since(node, 0)
-            };
-            if it.is_by_file
-                && it.is_known()
-                && it.through.contains(name)
-                && choices::all(ctx).any(is_unasked)
-            {
-                self.found.entry(it.first).or_default().extend(it.sources.keys().cloned());
-            }
         }
     }
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, Mode, OnReject};
+use bpmn::{ElementIndex, Mode, OnReject, Repeat};
 
 use super::called::inside;
 use super::{Point, can_reach, choices, interrupted, rests};
@@ -78,7 +78,10 @@ fn last_since_initiator<'c>(ctx: &'c Ctx<'_>, node: ElementIndex) -> Option<&'c 
 
 /// True if lines have brought a node the very request that it has refused. If it guards nothing, any change makes another.
 pub(super) fn has_refused_the_same(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    let last = last_since_initiator(ctx, node).filter(|it| interrupted::has_refused(ctx, it));
+    // Another run is for another item.
+    let has_runs = |it| matches!(ctx.element(it).extras().repeat, Some(Repeat::MultiInstance(_)));
+    let last = last_since_initiator(ctx, node)
+        .filter(|it| interrupted::has_refused(ctx, it) && !ctx.model.around(node).any(has_runs));
     last.is_some_and(|visit| {
         let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, visit.gave, 0);
         let guards = interrupted::guards(ctx, node);

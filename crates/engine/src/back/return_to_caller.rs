@@ -185,12 +185,20 @@ pub(crate) fn child_returned(
 ) {
     let activity = ctx.state().activity(call).expect("the caller has seen that it is open");
     let (branch, element) = (activity.branch, activity.element);
-    // The called instance has checked whether it may leave a fork.
-    let found = targets(ctx.library, ctx.model, ctx.state(), branch, &out_of_forks());
     let wanted = if to == INITIATOR { BackTo::Initiator } else { BackTo::Node(to.to_owned()) };
-    let candidate = found.find(ctx.model, ctx.state(), &wanted);
-    let path = path_out_of_forks(ctx);
-    let above = node_of_caller(ctx, path.as_ref().or(ctx.state().caller_path()), &found, &wanted);
+    let search = |rules: &Approval, path: Option<&CallerPath>| {
+        let found = targets(ctx.library, ctx.model, ctx.state(), branch, rules);
+        (
+            found.find(ctx.model, ctx.state(), &wanted),
+            node_of_caller(ctx, path, &found, &wanted),
+            found,
+        )
+    };
+    // The called instance has checked whether it may leave a fork.
+    let (candidate, above, found) = match search(Approval::PLAIN, ctx.state().caller_path()) {
+        (Err(_), Ok(None), _) => search(&out_of_forks(), path_out_of_forks(ctx).as_ref()),
+        nearest => nearest,
+    };
     if candidate.is_err() && matches!(above, Ok(Some(_))) {
         tell_to_caller(ctx, branch, None, operator, reason);
     }

@@ -1,7 +1,7 @@
 //! Each item of a list has its own run, with its own decisions and people.
 
 use crate::derived_values::IDLE;
-use crate::guarded_results::script;
+use crate::guarded_results::{script, value};
 use crate::one_account::Family;
 use crate::owed_people::says;
 
@@ -108,12 +108,12 @@ fn an_item_that_a_message_has_added_stays_when_the_flow_goes_back() {
 fn a_guarded_total_follows_its_list_below_the_threshold() {
     let process = format!(
         "start s -> k\n{}\nxor x -> g [= total > 700], a default\nuser g who=cfo +guarded=total -> a
-        user a who=mia +guarded=items -> y\nxor y -> pay [= total = 240], e default\njob pay pays=true -> e\nend e",
+        user a who=mia +guarded=items -> pay\njob pay pays=true -> e\nend e",
         script("k", "total", "sum(items)", "x")
     );
     let mut family = started(&process, "[400,200]");
     family.caller("complete a user=mia $items=[40,200]; complete a user=mia");
-    assert_eq!(family.state(), "pay");
+    assert_eq!((family.state(), value(&family, "total")), ("pay".into(), "240".into()));
 }
 
 #[test]

@@ -105,6 +105,18 @@ fn a_call_computes_a_guarded_result_anew_for_each_change() {
 }
 
 #[test]
+fn a_result_whose_guard_is_left_out_is_not_made_anew_behind_its_payment() {
+    let process = format!(
+        "start s -> k\n{}\n{}\njob pay pays=true -> b\nuser b who=bob -> e\nend e",
+        script("k", "total", "amount * 2", "x"),
+        threshold("pay")
+    );
+    let mut family = started(&process, IDLE, "");
+    family.caller("complete-job pay; complete b user=bob $amount=9");
+    assert_eq!(family.state(), "completed e");
+}
+
+#[test]
 fn a_sub_process_that_comes_to_its_end_leaves_nobody_behind() {
     let process = format!(
         "start s -> p\n<subProcess id=\"p\">{}\nstart ps -> a\nuser a who=ann -> pe\nend pe\n</subProcess>

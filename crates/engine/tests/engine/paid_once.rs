@@ -232,6 +232,18 @@ fn two_runs_do_not_pay_one_item_in_two_ways() {
 }
 
 #[test]
+fn a_payment_behind_a_loop_names_an_item_of_its_own() {
+    for (key, is_paid) in [("paysFor=urgent", true), ("", false)] {
+        let process = format!(
+            "x\nxor x -> pay [= n != null], fee default\njob pay pays=true paysFor=n -> x\njob fee pays=true {key} -> e\nend e"
+        );
+        let mut family = approved(&process, IDLE);
+        family.caller("complete-job pay $n=2; complete-job pay $n=null");
+        assert_eq!(family.state() == "fee", is_paid, "{key}");
+    }
+}
+
+#[test]
 fn a_worker_fetches_invoices_until_there_is_none() {
     let process = "start s -> f\njob f -> x\nxor x -> a [= more], e default
         user a who=cfo +guarded=amount -> pay\njob pay pays=true paysFor=n -> f\nend e";

@@ -40,6 +40,20 @@ fn a_line_back_with_the_same_request_needs_a_person() {
 }
 
 #[test]
+fn the_reject_of_one_item_stops_no_deadline_of_the_next() {
+    let process = "start s -> p\nsub p -> e {
+        <multiInstanceLoopCharacteristics isSequential=\"true\"><loopCardinality>2</loopCardinality></multiInstanceLoopCharacteristics>
+        start ps -> a\nuser a who=cfo deadline=PT1H/pass -> x\nxor x -> pe [= decision = \"reject\"], pay default
+        job pay pays=true -> pe\nend pe\n}\nend e";
+    let family = after(
+        process,
+        IDLE,
+        &format!("complete a user=cfo decision=reject; {HOUR}; complete-job pay"),
+    );
+    assert_eq!(family.state(), "completed e");
+}
+
+#[test]
 fn an_event_drops_no_reject_of_a_guard_even_without_a_payment() {
     for (rules, acts) in [
         ("who=u1,u2,u3 +mode=vote +passAt=2", "complete a user=u1 decision=reject;"),

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Mapping};
 
-use super::{handed, is_named_from, newest_called};
-use crate::account::{Point, called, has_effect, pays, still_to_come};
+use super::{handed, is_named_from, newest_called, outputs};
+use crate::account::{Point, called, has_effect, pays, rests, still_to_come};
 use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
 use crate::instance::Instance;
@@ -33,14 +33,35 @@ pub(crate) fn computed(ctx: &Ctx<'_>) -> BTreeSet<String> {
 
 /// A variable, with all that the process and those that it calls may make of it.
 pub(crate) fn made_of(ctx: &Ctx<'_>, name: &str) -> BTreeSet<String> {
-    let (mut found, mut open) = (ctx.model.made_of(name), Vec::from_iter(calls_of(ctx)));
-    while let Some(next) =
-        open.iter().position(|call| found.iter().any(|it| is_named_by_called(ctx, *call, it)))
-    {
-        let results = results_of_call(ctx, open.swap_remove(next));
+    let (mut found, mut known) = (ctx.model.made_of(name), 0);
+    while known < found.len() {
+        known = found.len();
+        let results = Vec::from_iter(calls_of(ctx).flat_map(|it| made_by_call(ctx, it, &found)));
         found.extend(results.iter().flat_map(|it| ctx.model.made_of(it)));
     }
     found
+}
+
+/// The results of a call that may rest on these variables. All may, if one chooses lines in there or goes further.
+fn made_by_call(ctx: &Ctx<'_>, call: ElementIndex, names: &BTreeSet<String>) -> BTreeSet<String> {
+    let named = Vec::from_iter(names.iter().filter(|it| is_named_by_called(ctx, call, it)));
+    let Some(called) = called_at(ctx, ctx.model, call).filter(|_| !named.is_empty()) else {
+        return BTreeSet::new();
+    };
+    let given = named.into_iter().flat_map(|it| handed(ctx.model, call, it));
+    let made = BTreeSet::from_iter(given.flat_map(|it| called.made_of(&it)));
+    let mut choosers = made.iter().flat_map(|it| called.choosing_by(it));
+    let is_any = called.has_calls()
+        || choosers.any(|it| !rests::is_script(&called.definition().element(it).kind));
+    let is_mapped = |name: &String| {
+        outputs(ctx, call).any(|it| {
+            let mut read = ctx.model.read_by_mappings(std::slice::from_ref(it));
+            it.target.first() == Some(name) && read.any(|it| made.contains(&**it))
+        })
+    };
+    let mut results = results_of_call(ctx, call);
+    results.retain(|it| is_any || made.contains(it) || is_mapped(it));
+    results
 }
 
 fn calls_of<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = ElementIndex> + 'c {

@@ -8,8 +8,8 @@ use expr::Value;
 
 use super::stale::{Made, Values};
 use super::{Step, Walk, began_at, overwritten};
-use crate::account::choices::LeftOut;
-use crate::account::{called, calls, recount, rests};
+use crate::account::choices::{self, LeftOut};
+use crate::account::{called, calls, dropped, recount, rests, still_to_come, tokens};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed::{self, Anew};
@@ -159,6 +159,29 @@ impl Walk<'_, '_> {
                 && !computed::was_own(self.ctx, step.spot.branch, it);
         }
         cause.makes(name, value().filter(|_| is_at_hand), step.until)
+    }
+
+    /// A guarded result that is still to be paid is made anew even if its guard is left out for both values.
+    pub(super) fn judge_unasked(&mut self) {
+        let (ctx, state) = (self.ctx, self.ctx.state());
+        self.values.forget_replaced(state, u64::MAX);
+        let is_to_be_paid = || {
+            let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
+            still_to_come(ctx.model.definition(), &places)
+                .iter()
+                .any(|it| calls::leads_to_payment(ctx, *it))
+        };
+        for (name, it) in self.values.differing(state, Instance::ROOT_BRANCH) {
+            let is_unasked = |node| {
+                rests::guards(ctx, node, name)
+                    && dropped::is_left_out(ctx, node)
+                    && !state.account().is_passed_over_since(node, 0)
+            };
+            let is_result = it.is_by_file && it.is_known() && it.through.contains(name);
+            if is_result && choices::all(ctx).any(is_unasked) && is_to_be_paid() {
+                self.found.entry(it.first).or_default().extend(it.sources.keys().cloned());
+            }
+        }
     }
 
     /// Calculates the fields again that read a stale value.

@@ -138,17 +138,16 @@ fn is_repeated(
 ) -> bool {
     let own = names_at(ctx, step);
     let differs = |(name, paid): &(String, Value)| Some(value(ctx, branch, name)? != *paid);
-    // An item without a value is no new one, unless its loop is over, or another payment shows what the round is for.
-    let is_succeeded = |(name, paid): &(String, Value), by: &Payment| {
-        by.item.iter().any(|it| match it.0 == *name {
-            true => it.1 != *paid && !by.is_behind_round,
-            false => own.contains(&&*it.0) && differs(it) == Some(true),
-        })
+    // An item without a value is no new one, unless its loop is over, or this step names an item of its own.
+    let has_own_item = !own.is_empty() && own.iter().all(|it| value(ctx, branch, it).is_some());
+    let is_succeeded = |(name, paid): &(String, Value)| {
+        let later = all.iter().filter(|it| !it.is_behind_round);
+        later.flat_map(|it| &it.item).any(|it| it.0 == *name && it.1 != *paid)
     };
     let is_other = |part: &(String, Value)| {
         differs(part).unwrap_or_else(|| {
             !own.contains(&&*part.0)
-                && (!earlier.is_before_round || all.iter().any(|by| is_succeeded(part, by)))
+                && (has_own_item || !earlier.is_before_round || is_succeeded(part))
         })
     };
     let is_same_step = earlier.nodes.contains(&ctx.element(step).id);
