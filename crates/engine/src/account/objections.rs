@@ -139,7 +139,8 @@ fn finished_at(state: &Instance, node: ElementIndex) -> Option<u64> {
     finished.map(|it| it.gave).max()
 }
 
-/// The decisions at a node that count, until their person or the whole node decides again, or a new submit comes.
+/// The decisions at a node that count, until their person or the whole node decides again, or a new submit
+/// comes with a change.
 pub(crate) fn unanswered(
     ctx: &Ctx<'_>,
     node: ElementIndex,
@@ -154,11 +155,14 @@ pub(crate) fn unanswered(
     let (state, finished) = (ctx.state(), finished_at(ctx.state(), node));
     let earlier =
         if finished.is_none() { earlier_call::replaced(ctx, of_call) } else { Vec::new() };
-    let own = state.decisions().iter().filter(|it| {
-        it.element == node
-            && Some(it.revision) > finished
-            && it.undone.as_ref().is_none_or(|it| it.revision > state.account().submitted_at())
-    });
+    let is_of_request = |vote: &Transition| {
+        vote.undone.as_ref().is_none_or(|it| it.revision > state.account().submitted_at())
+            || rests::changed(state, Instance::ROOT_BRANCH, vote.revision, 0).is_empty()
+    };
+    let own = state
+        .decisions()
+        .iter()
+        .filter(|it| it.element == node && Some(it.revision) > finished && is_of_request(it));
     // Somebody in a temporary step, or who was added, speaks only for themselves.
     let speaks_for_all = |vote: &Transition| {
         rules_of(ctx, node).mode == Mode::Any

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use bpmn::ElementIndex;
 
 use super::lost_refusals::{is_retracted, refuses};
-use crate::account::called;
 use crate::account::words::is_approval;
+use crate::account::{called, rests};
 use crate::back;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
@@ -17,7 +17,7 @@ use crate::key::{Key, LocalId};
 #[derive(Default)]
 struct Earlier {
     instances: Vec<Key>,
-    /// Those of them that have begun since the last new submit.
+    /// Those of them that have begun since the last new submit, or with the same values.
     of_request: Vec<Key>,
     /// The instances of all visits since the initiator last had the request, undone or not.
     since_initiator: Vec<Key>,
@@ -76,8 +76,10 @@ impl Earlier {
         };
         let undone = Vec::from_iter(std::iter::from_fn(|| visits.next_if(is_undone)));
         let is_of_request = |(number, _): &&(u32, _)| {
-            let record = state.effects().get((call.element, *number));
-            record.is_some_and(|it| it.read_at >= state.account().submitted_at())
+            state.effects().get((call.element, *number)).is_some_and(|it| {
+                it.read_at >= state.account().submitted_at()
+                    || rests::changed(state, Instance::ROOT_BRANCH, it.read_at, 0).is_empty()
+            })
         };
         let is_since_initiator = |(number, _): &(u32, _)| {
             let record = state.effects().get((call.element, *number));
@@ -150,7 +152,7 @@ pub(crate) fn same_node(from: &Ctx<'_>, node: ElementIndex, to: &Ctx<'_>) -> Opt
 pub(crate) struct Shared {
     /// The caller has gone back by itself.
     pub(crate) round: bool,
-    /// No new submit lies between them.
+    /// No new submit with a change lies between them.
     pub(crate) request: bool,
 }
 

@@ -77,3 +77,29 @@ fn an_added_approver_stays_if_the_request_was_to_come_straight_back() {
         complete d user=ines $amount=90000; complete a user=law";
     assert_eq!(after(process, IDLE, acts).state(), "a");
 }
+
+#[test]
+fn a_new_submit_gets_round_whoever_has_rejected_only_with_a_change() {
+    for (rules, rejects, approves) in [
+        (
+            "who=ann",
+            "add a user=ann who=law at=parallel; complete a user=law decision=reject",
+            "complete a user=ann",
+        ),
+        (
+            "who=ann,al,cy +veto=cy +mode=vote +passAt=2",
+            "complete a user=cy decision=reject",
+            "complete a user=ann; complete a user=al",
+        ),
+    ] {
+        let process = format!(
+            "start s -> d\nuser d who=ines -> a\nuser a {rules} +onReject=d +guarded=amount -> e\nend e"
+        );
+        for (change, state) in [("", "a"), ("$amount=5", "completed e")] {
+            let acts = format!("complete d user=ines; {rejects}; complete d user=ines {change}");
+            let mut family = after(&process, IDLE, &acts);
+            family.caller(approves);
+            assert_eq!(family.state(), state, "{rules}, {change}");
+        }
+    }
+}

@@ -152,7 +152,9 @@ fn a_rule_counts_no_approval_of_somebody_who_has_refused_since() {
 fn time_does_not_approve_what_a_reject_has_sent_back() {
     let task = "user b who=bob deadline=PT1H/pass";
     for is_called in [false, true] {
-        for (back, is_stopped) in [("m", true), ("initiator", false)] {
+        for (back, change, is_stopped) in
+            [("m", "", true), ("initiator", "", true), ("initiator", "$amount=5", false)]
+        {
             let task = format!("{task} +onReject={back}");
             let step = if is_called { "c\nCALL\nflow c".to_owned() } else { format!("b\n{task}") };
             let caller = format!("{MANAGER} -> {step} -> pay\n{PAY}");
@@ -161,11 +163,11 @@ fn time_does_not_approve_what_a_reject_has_sent_back() {
             request.family.caller("complete m user=max");
             request.review("complete b user=bob decision=reject");
             if back == "initiator" {
-                request.family.caller("complete s user=ines");
+                request.family.caller(&format!("complete s user=ines {change}"));
             }
             request.family.caller("complete m user=max");
             request.review("wait 3600001");
-            assert_eq!(request.family.state() != "pay", is_stopped, "{is_called} {back}");
+            assert_eq!(request.family.state() != "pay", is_stopped, "{is_called} {back} {change}");
         }
     }
 }

@@ -215,18 +215,12 @@ impl Walk<'_, '_> {
         }
     }
 
-    /// Walks the way of a called instance. `results` gets the variables that this has ended with.
-    fn called(
-        &mut self,
-        step: Step<'_>,
-        call: &CallActivity,
-        results: &mut Variables,
-    ) -> Vec<Made> {
-        let (ctx, element) = (self.ctx, step.visit.element);
-        let began = began_at(ctx.state(), step.spot);
+    /// The stale values that a called instance has got.
+    fn handed_in(&self, step: Step<'_>, call: &CallActivity) -> Values {
+        let (state, Visit { element, gave, left, .. }) = (self.ctx.state(), step.visit);
+        let began = began_at(state, step.spot);
         let mut given = self.and_later(self.seen(step, began), step);
         // What it has handed back itself is no news to it.
-        let (state, Visit { gave, left, .. }) = (ctx.state(), step.visit);
         let own = given.sources().filter(|name| {
             let is_kept = || {
                 rests::changed(state, step.spot.branch, *left, 0).iter().all(|it| it.name != **name)
@@ -235,11 +229,22 @@ impl Walk<'_, '_> {
                 || (state.account().was_changed(name, *gave, *left) && is_kept())
         });
         given.set(self.values.of(own.cloned().collect::<Vec<_>>()));
-        let names = given.names().flat_map(|name| calls::handed(ctx.model, element, name));
+        let names = given.names().flat_map(|name| calls::handed(self.ctx.model, *element, name));
         let names: Vec<String> = names.collect();
         self.mapped(step, &mut given, &call.own.inputs, None);
         self.mapped(step, &mut given, &call.inputs, None);
-        let given = given.handed_in(&names, ctx.state(), began);
+        given.handed_in(&names, state, began)
+    }
+
+    /// Walks the way of a called instance. `results` gets the variables that this has ended with.
+    fn called(
+        &mut self,
+        step: Step<'_>,
+        call: &CallActivity,
+        results: &mut Variables,
+    ) -> Vec<Made> {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        let given = self.handed_in(step, call);
         let of_all = given.cause(given.names());
         let walk = |there: &Ctx<'_>| {
             let (changed, call) = (self.changed.clone(), Some(step.number));
