@@ -261,7 +261,7 @@ impl<'c, 'a> Recount<'c, 'a> {
                 Moment::Enters(spot) if Some(spot) == until => return self.forget(),
                 Moment::Forgets => self.forget(),
                 Moment::IsLeft(name, by) => self.take_back_answer(name, by, at),
-                Moment::IsGiven(name) => self.renew_answer(name),
+                Moment::IsGiven(name) => self.renew_answer(name, at),
                 Moment::Enters(spot) => {
                     self.count.map_inputs(self.ctx, spot.visit(state).element);
                     self.enter(spot);

@@ -1,7 +1,7 @@
 //! A change is followed through any mix of scripts, calculated fields, gateways and calls.
 
 use crate::derived_values::{IDLE, mapping};
-use crate::guarded_results::{CFO, script};
+use crate::guarded_results::{CFO, script, value};
 use crate::one_account::Family;
 use crate::owed_people::says;
 
@@ -114,6 +114,40 @@ fn a_result_whose_guard_is_left_out_is_not_made_anew_behind_its_payment() {
     let mut family = started(&process, IDLE, "");
     family.caller("complete-job pay; complete b user=bob $amount=9");
     assert_eq!(family.state(), "completed e");
+}
+
+#[test]
+fn a_change_is_followed_in_the_second_round_of_a_drawn_rework() {
+    for (first, values) in [("k", ""), ("m", "$total=200")] {
+        for back in
+            ["decision = \"reject\"", "again"].into_iter().take(if first == "k" { 2 } else { 1 })
+        {
+            let process = format!(
+                "start s -> {first}\n{}\nuser m who=max +guarded=total -> y\nxor y -> fix [= {back}], x default
+                user fix who=ines -> k\n{}\n{PAYS}",
+                script("k", "total", "amount * 2", "m"),
+                threshold("b")
+            );
+            let word = if back == "again" { "$again=true" } else { "decision=reject" };
+            let mut family = started(&process, IDLE, values);
+            family.caller(&format!("complete m user=max {word}; complete fix user=ines"));
+            family.caller("complete m user=max $again=false $amount=6000; complete m user=max");
+            assert_eq!(family.state(), "g", "{first}, {back}");
+        }
+    }
+}
+
+#[test]
+fn a_result_is_true_once_a_worker_has_repeated_its_correction() {
+    let process = format!(
+        "start s -> k\n{}\njob w -> g\n{CFO} +autoSkip==total~<~100 -> pay\njob pay pays=true -> e\nend e",
+        script("k", "total", "amount * 2", "w")
+    );
+    let mut family = started(&process, IDLE, "");
+    family.members[0].may_stop = true;
+    family.caller("complete-job w $amount=9; complete g user=cfo");
+    family.caller(&format!("resolve #{}; complete-job w $amount=9", family.incident()));
+    assert_eq!((family.state(), value(&family, "total")), ("pay".into(), "18".into()));
 }
 
 #[test]

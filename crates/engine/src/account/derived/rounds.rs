@@ -4,7 +4,8 @@
 use bpmn::{ElementIndex, Expression};
 
 use crate::account::{
-    Point, can_reach, choices, elsewhere, has_effect, levels, pays, rests, still_to_come, tokens,
+    Point, can_reach, choices, elsewhere, has_effect, levels, pays, refusals, rests, still_to_come,
+    tokens,
 };
 use crate::back::Spot;
 use crate::ctx::Ctx;
@@ -57,7 +58,13 @@ pub(super) fn is_next_request(ctx: &Ctx<'_>, script: &Visit, name: &str) -> bool
             can_reach(ctx.model.definition(), [Point::Out(again.element)], Some(task))
                 .contains(&Point::In(script.element))
         };
-        between().any(|it| levels::is_decided(it) && !avoids(it.element))
+        // A script that comes before the node, or in the rework of a refusal, grants nothing.
+        let definition = ctx.model.definition();
+        let first = can_reach(definition, definition.start.map(Point::In), Some(again.element));
+        let mut round = visits.iter().filter(|it| (asked..script.gave).contains(&it.gave));
+        !first.contains(&Point::In(script.element))
+            && !round.any(|it| refusals::is_refused(ctx, it))
+            && between().any(|it| levels::is_decided(it) && !avoids(it.element))
             && between().any(|it| levels::has_read_word(ctx, it))
     })
 }

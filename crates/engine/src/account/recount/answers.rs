@@ -166,9 +166,19 @@ impl<'c> Recount<'c, '_> {
         self.givers.insert(name.clone(), by);
     }
 
-    /// Somebody has set a variable, if only to the value that it had.
-    pub(super) fn renew_answer(&mut self, name: &str) {
-        self.count.other.retain(|it, (_, cause)| **it != *name || !cause.is_of_answer);
+    /// Somebody has set a variable. If that is the value that it had, what was made of it meanwhile is true too.
+    pub(super) fn renew_answer(&mut self, name: &Arc<str>, at: u64) {
+        let other = &self.count.other;
+        if !other.get(name).is_some_and(|it| it.1.is_of_answer) {
+            return;
+        }
+        let is_same = self.history.value_at(name, at) == self.history.value_at(name, at + 1);
+        let is_of_it = |it: &Arc<str>| other.get(it).is_none_or(|it| it.1.through.contains(name));
+        let made = other.iter().filter(|(_, (_, cause))| {
+            is_same && cause.sources.is_empty() && cause.through.iter().all(is_of_it)
+        });
+        let made = BTreeSet::from_iter(made.map(|it| it.0.clone()));
+        self.count.other.retain(|it, _| it != name && !made.contains(it));
     }
 
     /// A file that leaves out a question because it has the answer means to go on with that.
