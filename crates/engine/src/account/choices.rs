@@ -1,16 +1,16 @@
 //! Choices of lines that would come out differently now, and the people whom they have left out.
 
+mod left_out;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{Element, ElementIndex, ElementKind, Expression, FlowIndex, Text, Throw, Trigger};
+use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex};
 use expr::Value;
 
-use super::interrupted::{self, left_behind};
-use super::{
-    Point, calls, can_approve, can_reach, goes_out, has_effect, locals, refusals, rests, reused,
-    way,
-};
+pub(super) use self::left_out::LeftOut;
+pub(crate) use self::left_out::set_off_by;
+use super::{calls, locals, rests, reused, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -268,266 +268,6 @@ pub(super) fn would_take_now(
     flows
 }
 
-/// The elements that a choice has left out.
-#[derive(Default)]
-pub(super) struct LeftOut {
-    /// Those on the other way, up to where it meets the way that was taken: at an element that the flow has
-    /// passed since, or can't avoid.
-    near: Vec<ElementIndex>,
-    /// If either way sets variables or throws something, later choices may differ too. Then these are all others
-    /// that the flow could have come to, and those whose people or runs are chosen by a variable.
-    far: Vec<ElementIndex>,
-    /// True if a refusal is among them, or if the other way does not lead to work that is still to go out.
-    refuses: bool,
-    /// True if only one of the ways computes something that goes into what is guarded behind both.
-    pub(super) feeds_guard: bool,
-}
-
-impl LeftOut {
-    pub(super) fn of(element: ElementIndex) -> Self {
-        Self { near: vec![element], ..Self::default() }
-    }
-
-    /// An end of a called instance that refuses the request.
-    pub(super) fn refusal() -> Self {
-        Self { refuses: true, ..Self::default() }
-    }
-
-    /// Those inside an element that may have run otherwise, and those who may have caught what it throws.
-    pub(super) fn steered(ctx: &Ctx<'_>, visit: &Visit) -> Self {
-        let element = visit.element;
-        let mut found = Self::of(element);
-        if matches!(
-            ctx.element(element).kind,
-            ElementKind::ThrowEvent(_) | ElementKind::EndEvent(_)
-        ) {
-            let catches = all(ctx).filter(|it| refusals::catches_thrown(ctx, *it)).map(Point::In);
-            found = Self::between(ctx, visit, &[Point::Out(element)], &catches.collect::<Vec<_>>());
-        }
-        if matches!(ctx.element(element).kind, ElementKind::ComplexGateway { .. }) {
-            found.near.extend(left_behind::around(ctx, visit));
-        }
-        found
-    }
-
-    pub(super) fn near(&self) -> &[ElementIndex] {
-        &self.near
-    }
-
-    pub(super) fn refuses(&self) -> bool {
-        self.refuses
-    }
-
-    /// Those behind flows that a visit has not taken.
-    pub(super) fn by_lines(ctx: &Ctx<'_>, visit: &Visit, flows: &[FlowIndex]) -> Self {
-        let target = |flow: &FlowIndex| Point::In(ctx.model.definition().flow(*flow).target);
-        let taken = choice_of(visit).into_iter().flat_map(|it| &it.flows).map(target);
-        let others: Vec<Point> = flows.iter().map(target).collect();
-        Self::between(ctx, visit, &taken.collect::<Vec<_>>(), &others)
-    }
-
-    /// Those behind other places than the flow has gone on to from a visit.
-    pub(super) fn between(ctx: &Ctx<'_>, visit: &Visit, taken: &[Point], others: &[Point]) -> Self {
-        if others.is_empty() {
-            return Self::default();
-        }
-        let definition = ctx.model.definition();
-        let later = way::since(definition, ctx.state(), visit);
-        // Another token that has only come to an approver answers for nothing on this way.
-        let counts = |it: &&&Visit| {
-            !way::is_decision(ctx.element(it.element))
-                || interrupted::has_approved(ctx, it)
-                || !way::are_side_by_side(ctx.state(), visit, it)
-        };
-        let passed = BTreeSet::from_iter(later.iter().filter(counts).map(|it| it.element));
-        let is_met = |element: ElementIndex| {
-            element == visit.element
-                || passed.contains(&element)
-                || taken.iter().all(|it| !can_approve(definition, *it, Some(element)))
-        };
-        let entered = |found: BTreeSet<Point>| -> BTreeSet<ElementIndex> {
-            found.into_iter().filter(|it| matches!(it, Point::In(_))).map(Point::element).collect()
-        };
-        let is_wall = |at| matches!(at, Point::In(element) if is_met(element));
-        let mut near = entered(way::reach_until(definition, others.iter().copied(), is_wall));
-        let ahead =
-            |from: &[Point], wall| entered(can_reach(definition, from.iter().copied(), wall));
-        let [own, other] = [taken, others].map(|from| ahead(from, Some(visit.element)));
-        let set_off =
-            Vec::from_iter(near.iter().flat_map(|it| set_off_by(ctx, *it)).map(Point::In));
-        near.extend(entered(way::reach_until(definition, set_off, is_wall)));
-        near.extend(own.difference(&other).flat_map(|it| terminated_by(ctx, *it)));
-        if own.difference(&other).any(|it| left_behind::has_thrown(ctx, *it)) {
-            near.extend(left_behind::around(ctx, visit));
-        }
-        let mut far = BTreeSet::new();
-        let is_by_hand =
-            later.iter().any(|it| !other.contains(&it.element) && has_set_chooser(ctx, it));
-        let is_by_file = own.difference(&other).chain(&near).any(|it| has_results(ctx, *it));
-        if is_by_hand || is_by_file {
-            far = ahead(others, None);
-            far.extend(all(ctx).filter(|it| ctx.element(*it).is_event_sub_process()));
-            let is_chosen = |it: ElementIndex| {
-                passed.contains(&it) && ctx.model.asks_at(it).any(|it| reads_result(ctx, it))
-            };
-            far.retain(|it| !is_met(*it) || (is_by_file && is_chosen(*it)));
-        }
-        let is_refusal = |it: &ElementIndex| {
-            matches!(&ctx.element(*it).kind, ElementKind::EndEvent(end) if end.rejected)
-                || way::fails(definition, *it)
-        };
-        let is_still_to_go_out = |element: &ElementIndex| {
-            has_effect(ctx.element(*element))
-                && later.iter().all(|it| it.element != *element || it.left == 0)
-        };
-        let refuses = near.iter().any(is_refusal)
-            || own.difference(&other).any(is_still_to_go_out)
-            || far.iter().any(|it| is_refusal(it) && is_chosen_by_result(ctx, *it));
-        let apart = own.difference(&other).filter(|it| passed.contains(it)).chain(&near);
-        let feeds_guard = is_guarded_result(ctx, apart.copied(), &other);
-        let [near, far] = [near, far].map(Vec::from_iter);
-        Self { near, far, refuses, feeds_guard }
-    }
-
-    /// True if a task on the other way guards what a script or a mapping makes. Any variable may go into that.
-    fn guards_result(&self, ctx: &Ctx<'_>) -> bool {
-        ctx.model.guards_derived()
-            && calls::computed(ctx).iter().any(|name| {
-                ctx.model.guarded().contains(name)
-                    && self.near.iter().any(|it| concerns(ctx, *it, name, false))
-            })
-    }
-
-    /// True if a change of a variable concerns people here, or if it is guarded and the other way refuses the
-    /// request. `is_by_submit` is None if nobody knows whether the choice would differ. Then only guards count.
-    pub(super) fn is_concerned(
-        &self,
-        ctx: &Ctx<'_>,
-        name: &str,
-        is_by_submit: Option<bool>,
-    ) -> bool {
-        let made = calls::made_of(ctx, name);
-        let is_guarding = |at: &ElementIndex| made.iter().any(|it| concerns(ctx, *at, it, false));
-        self.near.iter().any(|it| concerns(ctx, *it, name, is_by_submit == Some(true)))
-            || self.near.iter().chain(&self.far).any(is_guarding)
-            || (self.refuses
-                && (made.iter().any(|it| is_guarded(ctx, it))
-                    || calls::is_guarded_by_callers(ctx, name)))
-    }
-}
-
-/// True if one of these nodes guards what one of some steps computes, or what is made of that.
-fn is_guarded_result(
-    ctx: &Ctx<'_>,
-    steps: impl Iterator<Item = ElementIndex>,
-    nodes: &BTreeSet<ElementIndex>,
-) -> bool {
-    let results = steps.flat_map(|it| model::results(ctx.element(it)));
-    let mut made = results.flat_map(|it| calls::made_of(ctx, it));
-    made.any(|name| nodes.iter().any(|it| concerns(ctx, *it, &name, false)))
-}
-
-/// The events and handlers that what an element throws may set off.
-pub(crate) fn set_off_by(ctx: &Ctx<'_>, thrower: ElementIndex) -> Vec<ElementIndex> {
-    let throws = interrupted::throws_of(ctx.element(thrower));
-    let catches = |it: &Element, throw: &Throw| {
-        let triggers = match &it.kind {
-            ElementKind::StartEvent(start) if it.parent.is_some() => start.triggers.as_slice(),
-            ElementKind::BoundaryEvent { catch, .. } | ElementKind::CatchEvent(catch) => {
-                &catch.triggers
-            }
-            _ => &[],
-        };
-        let hears = |trigger: &Trigger| match (throw, trigger) {
-            (
-                Throw::Signal { name: Text::Literal(one), .. },
-                Trigger::Signal { name: Text::Literal(other), .. },
-            ) => one == other,
-            (Throw::Signal { .. }, Trigger::Signal { .. })
-            | (Throw::Escalation { .. }, Trigger::Escalation(_))
-            | (Throw::Error { .. }, Trigger::Error(_)) => true,
-            _ => false,
-        };
-        triggers.iter().any(hears)
-            || (matches!(throw, Throw::Compensation { .. }) && it.extras().is_for_compensation)
-    };
-    // An error or an escalation is caught around its thrower.
-    let is_near = |it: &Element, throw: &Throw| {
-        let scope = match &it.kind {
-            ElementKind::BoundaryEvent { host, .. } => Some(*host),
-            _ => it.parent.and_then(|it| ctx.element(it).parent),
-        };
-        matches!(throw, Throw::Signal { .. } | Throw::Compensation { .. })
-            || scope.is_none_or(|scope| ctx.model.around(thrower).any(|it| it == scope))
-    };
-    let is_set_off =
-        |it: &Element| throws.iter().any(|throw| catches(it, throw) && is_near(it, throw));
-    all(ctx).filter(|it| !throws.is_empty() && is_set_off(ctx.element(*it))).collect()
-}
-
-/// The tasks and calls that a terminate end has broken off.
-fn terminated_by(ctx: &Ctx<'_>, end: ElementIndex) -> Vec<ElementIndex> {
-    let source = ctx.element(end);
-    if ctx.state().visits(end) == 0
-        || !matches!(&source.kind, ElementKind::EndEvent(it) if it.throws.contains(&Throw::Terminate))
-    {
-        return Vec::new();
-    }
-    let visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
-    let open = visits.filter(|it| it.done.is_none() && it.left == 0 && it.element != end);
-    let is_work = |it: &ElementIndex| {
-        let it = ctx.element(*it);
-        it.parent == source.parent
-            && matches!(
-                it.kind,
-                ElementKind::UserTask(_)
-                    | ElementKind::CallActivity(_)
-                    | ElementKind::SubProcess { .. }
-            )
-    };
-    open.map(|it| it.element).filter(is_work).collect()
-}
-
-/// True if an expression reads a variable that is neither a decision nor a field which only people fill in.
-fn reads_result(ctx: &Ctx<'_>, expression: &Expression) -> bool {
-    let is_result = |name: &Arc<str>| {
-        ![DECISION, DECISIONS].contains(&&**name)
-            && (ctx.model.field(name).is_none() || calls::computed(ctx).contains(&**name))
-    };
-    ctx.model.read_by(expression).any(is_result)
-}
-
-/// True if such an expression is among the lines that can lead to an element.
-fn is_chosen_by_result(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    let definition = ctx.model.definition();
-    let lines = definition
-        .flows
-        .iter()
-        .filter(|it| it.condition.as_ref().is_some_and(|it| reads_result(ctx, it)));
-    let from = lines.map(|it| Point::Out(it.source));
-    can_reach(definition, from, None).contains(&Point::In(element))
-}
-
-/// True if a person has set a variable at a visit that chooses lines or people.
-fn has_set_chooser(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let is_own = |vote: u64| visit.decided.iter().any(|it| it.revision == vote);
-    let changes = ctx.state().account().changes_since(0);
-    let own = changes.filter(|it| it.writer.as_ref().is_some_and(|it| is_own(it.vote)));
-    own.flat_map(|it| &it.before)
-        .any(|it| &*it.0 != DECISION && !ctx.model.choosing_by(&it.0).is_empty())
-}
-
-/// True for an element that sets variables or throws something, or whose decision is read by its name.
-fn has_results(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    let it = ctx.element(element);
-    computed::gives(it)
-        || (matches!(it.kind, ElementKind::UserTask(_)) && ctx.model.reads_by_name(it))
-        || goes_out(&it.kind)
-        || !it.extras().outputs.is_empty()
-        || matches!(&it.kind, ElementKind::ThrowEvent(throws) if !throws.is_empty())
-        || matches!(&it.kind, ElementKind::EndEvent(end) if !end.throws.is_empty())
-}
-
 pub(crate) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> + use<> {
     (0u32..).map(ElementIndex).take(ctx.model.definition().elements.len())
 }
@@ -540,8 +280,16 @@ pub(crate) fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     }
 }
 
-/// The guards to which lines lead with other values, and that the flow has left out. Scripts and exclusive gateways on
-/// that way get the same values.
+/// True for a guard, or a task that the file marks as one at which people approve, if a payment can follow.
+fn approves_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let it = ctx.element(element);
+    let is_marked =
+        matches!(it.kind, ElementKind::UserTask(_)) && !way::is_unmarked(it) && !way::pays(it);
+    (is_marked || is_guard(ctx, element)) && calls::has_payment_behind(ctx, element)
+}
+
+/// The guards, and the approvers before a payment, to which lines lead with other values, and that the flow has left
+/// out. Scripts and exclusive gateways on that way get the same values.
 pub(super) fn guards_for(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -565,7 +313,7 @@ pub(super) fn guards_for(
         flows = further;
     }
     let mut found = LeftOut::by_lines(ctx, visit, &flows).near;
-    found.retain(|it| is_guard(ctx, *it));
+    found.retain(|it| is_guard(ctx, *it) || approves_payment(ctx, *it));
     found
 }
 

@@ -215,9 +215,10 @@ fn owed_by_lines(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     all.into_iter().find_map(|it| it(ctx, spot, &inputs)).or_else(|| counts::padded(ctx, spot))
 }
 
-/// Those on the way to a branch, if nobody has decided yet. Lines may still have left out a guard.
+/// Those on the way to a branch, if nobody has decided yet. Lines may still have left out an approver.
 pub(super) fn owed_without_decisions(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
-    if ctx.model.guarded().is_empty() && !ctx.model.has_calls() {
+    let has_payment = || ctx.model.definition().elements.iter().any(way::pays);
+    if ctx.model.guarded().is_empty() && !ctx.model.has_calls() && !has_payment() {
         return Vec::new();
     }
     let way = way::current(ctx.model.definition(), ctx.state(), to);

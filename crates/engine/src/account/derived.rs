@@ -516,8 +516,13 @@ impl<'w, 'a> Walk<'w, 'a> {
         }
         let guards_between =
             cause.is_by_file && (left_out.feeds_guard || cause.through.iter().any(guards));
+        // A worker may have made a guarded result of anything. Before a payment, all that is guarded counts.
+        let guards_answer =
+            cause.through.iter().any(guards) && left_out.has_approver_of_payment(ctx);
         for (name, is_by_submit) in cause.sources {
-            if guards_between || left_out.is_concerned(ctx, &name, is_known.then_some(is_by_submit))
+            if guards_between
+                || (guards_answer && choices::is_guarded(ctx, &name))
+                || left_out.is_concerned(ctx, &name, is_known.then_some(is_by_submit))
             {
                 self.found.entry(cause.first).or_default().insert(name);
             }

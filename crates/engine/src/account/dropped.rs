@@ -2,7 +2,7 @@
 //! one. If the engine has gone back by itself, that does not take away a node that guards another change.
 //!
 //! A refusal outlasts whatever the engine or another person undoes, and a guard's also its own way back, up to the
-//! next new submit. Its node is taken away only by a choice that has read a new value which is guarded or computed,
+//! next new submit with a change. Its node is taken away only by a choice that has read a new value which is guarded or computed,
 //! and not while all that it guards is as it was.
 
 mod reasons;
@@ -102,7 +102,8 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
     found.collect()
 }
 
-/// The nodes whose last say was undone since the last new submit: by the engine, or a refusal by another person.
+/// The nodes whose last say was undone since the last new submit: by the engine, or a refusal by another person. A
+/// submit without a change ends no refusal.
 fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     let (state, account, mut found) = (ctx.state(), ctx.state().account(), BTreeMap::new());
     // A decision that the instance no longer keeps may be of any age, and a refusal.
@@ -146,7 +147,12 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
         if account.has_refusal() && !it.ends_with_refusal && is_left_over() {
             (it.has_refusal, it.ends_with_refusal) = (true, true);
         }
-        it.undone_at > account.submitted_at() && (it.is_undone_by_engine || it.ends_with_refusal)
+        match it.undone_at > account.submitted_at() {
+            true => it.is_undone_by_engine || it.ends_with_refusal,
+            false => {
+                it.ends_with_refusal && objections::is_unchanged(ctx, Instance::ROOT_BRANCH, it.at)
+            }
+        }
     });
     found
 }
@@ -213,10 +219,15 @@ fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     !rules_of(ctx, node).guarded.is_empty()
 }
 
-/// True for a decision that another person has undone. If its node guards values, its own reject may have done that.
+/// True for a decision that another person has undone. Its own reject may have done that, if its node guards values, or
+/// if the same request is on its way to a payment.
 fn outlasts_return(ctx: &Ctx<'_>, vote: &Transition) -> bool {
-    let counts =
-        |by: &str| by != vote.operator || (guards(ctx, vote.element) && !is_retracted(vote));
+    let is_strict = || {
+        guards(ctx, vote.element)
+            || (calls::has_payment_behind(ctx, vote.element)
+                && objections::is_unchanged(ctx, Instance::ROOT_BRANCH, vote.revision))
+    };
+    let counts = |by: &str| by != vote.operator || (is_strict() && !is_retracted(vote));
     objections::undoer(vote).is_some_and(counts) || outlasts_move(ctx, vote)
 }
 

@@ -34,6 +34,8 @@ use crate::key::LocalId;
 struct Interrupted<'a> {
     /// The activity, or none for the process.
     element: Option<ElementIndex>,
+    /// The branch that goes on.
+    branch: LocalId,
     /// The region visit of its flow, if it has one.
     region: Option<LocalId>,
     /// From when on the event was waited for, if no visit inside says so.
@@ -45,6 +47,7 @@ struct Interrupted<'a> {
 /// An instance, whatever has ended it.
 const WHOLE: Interrupted<'_> = Interrupted {
     element: None,
+    branch: Instance::ROOT_BRANCH,
     region: Some(Instance::ROOT_REGION),
     since: u64::MAX,
     at: u64::MAX,
@@ -85,7 +88,7 @@ fn ended<'a>(ctx: &Ctx<'a>, spot: Spot) -> Option<Interrupted<'a>> {
     } else {
         at
     };
-    Some(Interrupted { element, region, since, at, triggers })
+    Some(Interrupted { element, branch: spot.branch, region, since, at, triggers })
 }
 
 /// The end that has terminated the visit of a sub-process.
@@ -216,7 +219,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             || is_owed_in_call(ctx, it, *node, is_paid)
             || open_votes::has_objection(ctx, *node, it.at, counts)
             || (counts && !objections::unanswered_at(ctx, *node).is_empty())
-            || (counts && objections::has_refused_the_same(ctx, *node))
+            || (counts && objections::has_refused_the_same(ctx, it.branch, *node))
             || (is_paid && objections::may_have_forgotten(ctx, *node))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at) && last.is_none_or(|last| last.number < visit) && counts
@@ -482,7 +485,8 @@ fn has_ended_without(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> bool {
 /// an event that the flow has thrown.
 pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let call = Interrupted { element: Some(visit.element), region: None, at: visit.gave, ..WHOLE };
+    let element = Some(visit.element);
+    let call = Interrupted { element, branch: spot.branch, region: None, at: visit.gave, ..WHOLE };
     // Few calls end early, and the way behind each of many runs is long. A payment would ask for the most.
     let found = ended(ctx, spot).or_else(|| has_ended_without(ctx, visit, true).then_some(call));
     let Some(found) = found else { return Vec::new() };

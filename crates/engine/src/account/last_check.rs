@@ -15,6 +15,7 @@ use super::{
     lost_events, open_work, paid_before, pays, recount, refusals, rests, tokens, tried_payments,
     unfinished_calls, waivers, way,
 };
+use crate::approval::valid_decisions::as_told;
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::data::fields::put_off::failed_put_off;
@@ -69,7 +70,7 @@ fn failed_checks(ctx: &Ctx<'_>) -> Option<Entry> {
 /// refusal are free: to a line that may read it, to an end that is a refusal, and back to its node. But a payment
 /// needs the line to have read it.
 pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
-    let mut found = approvals_missing_at(ctx, branch, element);
+    let mut found = as_told(ctx, |ctx| approvals_missing_at(ctx, branch, element));
     if pays(ctx.element(element)) && !is_in_handler(ctx, branch) {
         let is_ordinary = || can_approve(ctx.model.definition(), Point::In(element), None);
         found.extend(paid_before::before_payment(ctx, branch, element).filter(|_| is_ordinary()));
@@ -236,7 +237,9 @@ pub(crate) fn missing_for(ctx: &Ctx<'_>, incident: &Incident) -> Vec<Entry> {
 
 /// Raises the incident for that. True if it did.
 pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex) -> bool {
-    let Some(message) = message(ctx, &missing_at_end(ctx, element)) else { return false };
+    let Some(message) = message(ctx, &as_told(ctx, |ctx| missing_at_end(ctx, element))) else {
+        return false;
+    };
     ctx.raise(None, Instance::ROOT_BRANCH, element, IncidentCode::NotEarned, message);
     true
 }

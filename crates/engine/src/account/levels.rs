@@ -106,14 +106,30 @@ pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) 
     let has_work = BTreeSet::from_iter(others.clone().map(|it| it.element)).len() > 1;
     let entered = others.filter(|it| has_work || is_job(ctx, it));
     let made = BTreeSet::from_iter(round.iter().flat_map(|it| results(ctx, it)));
+    let is_guarded =
+        |name: &str| model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false));
+    let is_comment = |name: &str| {
+        let own = round.iter().filter(|it| it.element == node);
+        !is_guarded(name) && own.flat_map(|it| changed_at(ctx, it)).any(|it| **it == *name)
+    };
     let has_items = |count: &Arc<str>| {
         let mut read = model.building_on(count).into_iter().flat_map(|it| model.read_by(it.1));
-        // A log of the levels and their words collects no item.
-        let is_collected = |it: &str| is_item(it) && ![DECISION, DECISIONS, count].contains(&it);
-        (is_item(count) && read.any(|it| is_collected(it)))
-            || model.made_of(count).iter().any(|it| choices::concerns(ctx, node, it, false))
+        // A log of the levels, their words and their comments collects no item.
+        let is_collected = |it: &str| {
+            is_item(it) && ![DECISION, DECISIONS, count].contains(&it) && !is_comment(it)
+        };
+        (is_item(count) && read.any(|it| is_collected(it))) || is_guarded(count)
     };
-    entered.flat_map(|it| changed_at(ctx, it)).any(|it| is_item(it))
+    // A worker that only names the next level may say more about it, such as an address.
+    let only_names = |visit: &Visit| {
+        let record = ctx.state().effects().get((visit.element, visit.number));
+        let mut given = record.iter().flat_map(|it| &it.answered).chain(changed_at(ctx, visit));
+        is_job(ctx, visit)
+            && !has_work
+            && choices::is_guard(ctx, node)
+            && !given.any(|it| is_guarded(it))
+    };
+    entered.filter(|it| !only_names(it)).flat_map(|it| changed_at(ctx, it)).any(|it| is_item(it))
         || made.iter().filter(|it| model.grows(it)).any(has_items)
 }
 

@@ -20,13 +20,14 @@ use super::{
 };
 use crate::command::InstanceAction;
 use crate::ctx::Ctx;
+use crate::data::evaluate::DECISIONS;
 use crate::element::compensation::is_handler;
 use crate::event::{
     BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
     WentBack,
 };
 use crate::flow::region;
-use crate::instance::{ActivityState, Call, Instance, Place, Visit};
+use crate::instance::{ActivityState, Call, DECISION, Instance, Place, Visit};
 use crate::key::LocalId;
 use crate::{back, is_refusal};
 
@@ -97,6 +98,7 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     debts.extend(read.iter().map(|it| named(ctx, it)));
     tasks_passed_over(ctx, before, &ahead, &mut debts);
     steps_passed_over(ctx, &ahead, &mut debts);
+    limits_passed_over(ctx, before, went.to, &ahead, &mut debts);
     added::approvers(ctx, before, &went);
     added::runs(ctx, before, &went, &ahead.after);
     values_of_callers(ctx, before, went.to, &mut debts);
@@ -297,6 +299,42 @@ fn tasks_passed_over(ctx: &mut Ctx<'_>, before: &Instance, ahead: &Ahead, debts:
         } else {
             pass_over(ctx, element, NOT_ASKED, debts);
         }
+    }
+}
+
+/// Names the gateways that have rejected the request for its values, if the flow goes on behind them.
+fn limits_passed_over(
+    ctx: &mut Ctx<'_>,
+    before: &Instance,
+    to: ElementIndex,
+    ahead: &Ahead,
+    debts: &mut Vec<Waived>,
+) {
+    let definition = ctx.model.definition();
+    let can_pass = |at| can_approve(definition, Point::In(at), None);
+    let reads_values = |at| {
+        choices::read_at(ctx, at).any(|it| {
+            ![DECISION, DECISIONS].contains(&&**it) && !ctx.model.stands_for_decisions(it)
+        })
+    };
+    let refuses = |it: &Visit| {
+        let mut flows = it.decision.iter().flat_map(|it| &it.flows);
+        flows.all(|it| !can_pass(definition.flow(*it).target)) && it.decision.is_some()
+    };
+    let visits = way::current(definition, before, None).into_iter().map(|it| it.visit(before));
+    let mut found = Vec::from_iter(visits.filter(|it| refuses(it)).map(|it| it.element));
+    found.retain(|it| {
+        can_pass(to)
+            && can_pass(*it)
+            && reads_values(*it)
+            && !is_decision(ctx.element(*it))
+            && !ahead.awaited.contains(it)
+    });
+    for element in found.into_iter().filter(|_| !before.account().may_have_refusal()) {
+        let message =
+            format!("this is waived: the lines of {} refuse the request", ctx.element(element).id);
+        ctx.warn(WAIVED, Some(element), message);
+        debts.push(Waived { kind: DebtKind::Decision, element, id: 0 });
     }
 }
 

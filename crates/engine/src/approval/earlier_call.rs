@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, Resubmit};
 
 use super::lost_refusals::{is_retracted, refuses};
 use crate::account::words::is_approval;
-use crate::account::{called, rests};
+use crate::account::{called, objections};
 use crate::back;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
@@ -17,9 +17,9 @@ use crate::key::{Key, LocalId};
 #[derive(Default)]
 struct Earlier {
     instances: Vec<Key>,
-    /// Those of them that have begun since the last new submit, or with the same values.
+    /// Those of them that have begun since the last new submit, or for the same request.
     of_request: Vec<Key>,
-    /// The instances of all visits since the initiator last had the request, undone or not.
+    /// The instances of all visits since the initiator last brought another request, undone or not.
     since_initiator: Vec<Key>,
     /// That of the last visit which stands, as when a line has led back to the call.
     passed: Option<Key>,
@@ -78,12 +78,13 @@ impl Earlier {
         let is_of_request = |(number, _): &&(u32, _)| {
             state.effects().get((call.element, *number)).is_some_and(|it| {
                 it.read_at >= state.account().submitted_at()
-                    || rests::changed(state, Instance::ROOT_BRANCH, it.read_at, 0).is_empty()
+                    || objections::is_same_request(caller, call.branch, call.element, it.read_at)
             })
         };
         let is_since_initiator = |(number, _): &(u32, _)| {
             let record = state.effects().get((call.element, *number));
-            record.is_some_and(|it| it.read_at >= with_initiator_at(state))
+            record
+                .is_some_and(|it| objections::outlasts_initiator(caller, call.element, it.read_at))
         };
         let all = calls_in(caller, call.element, &runs, call.visit - 1);
         let is_same_round = super::added_before::is_done_again(caller, call.element);
@@ -242,14 +243,19 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
         earlier.is_same_round = true;
     }
     let refusing = refusing_at(ctx, node, &earlier.since_initiator);
-    let is_owed = |it: &AddedApprover| {
+    // The call begins anew, although the file has promised that the request comes straight back.
+    let was_to_come_back = |there: &Ctx<'_>| {
+        back::rules_of(ctx, node).back.resubmit == Resubmit::StraightBack
+            && there.state().outcome().is_some_and(|it| it.code == back::return_to_caller::RETURNED)
+    };
+    let is_owed = |there: &Ctx<'_>, it: &AddedApprover| {
         earlier.is_same_round
-            || (earlier.is_retracted && it.approved_at.is_none())
+            || ((earlier.is_retracted || was_to_come_back(there)) && it.approved_at.is_none())
             || refusing.contains(&it.person)
     };
-    let stays = |it: &AddedApprover| {
+    let stays = |there: &Ctx<'_>, it: &AddedApprover| {
         !it.is_waived
-            && is_owed(it)
+            && is_owed(there, it)
             && ctx.state().ever_added_at(node).all(|own| own.person != it.person)
     };
     let read = |there: &Ctx<'_>| {
@@ -257,7 +263,7 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
         // A temporary step before the node is no opening.
         let mut added = there.state().ever_added_at(node).peekable();
         let has_come = there.state().account().opening(node).is_some() || added.peek().is_some();
-        has_come.then(|| Vec::from_iter(added.filter(stays)))
+        has_come.then(|| Vec::from_iter(added.filter(|it| stays(there, it))))
     };
     let mut instances = earlier.instances.iter().chain(&earlier.since_initiator);
     instances.find_map(|it| called::inside(ctx, *it, read)?).unwrap_or_default()

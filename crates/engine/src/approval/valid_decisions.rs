@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::command::Command;
 use crate::ctx::Ctx;
 use crate::element::compensation;
 use crate::event::{
@@ -31,6 +32,21 @@ pub(crate) fn tell(ctx: &mut Ctx<'_>, before: &Instance) {
     };
     let operator = operator.map(str::to_owned);
     tell_changes(ctx, &was, holds, operation, operator);
+}
+
+/// Reads the instance with the decisions marked that this step has undone or brought back so far. A flow that has gone
+/// back can come to its work or its end before the step tells of them.
+pub(crate) fn as_told<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>) -> T) -> T {
+    if !ctx.events().iter().any(moves_visits) {
+        return read(ctx);
+    }
+    let mut told =
+        Ctx::new(ctx.model, ctx.library, ctx.state(), ctx.now, ctx.limits, &Command::Cancel);
+    (told.clock, told.is_preview, told.ignores_rules) =
+        (ctx.clock, ctx.is_preview, ctx.ignores_rules);
+    let ((operation, operator), holds) = (undoer(ctx.events()), held(ctx.model, ctx.state()));
+    tell_changes(&mut told, &holds.clone(), holds, operation, operator.map(str::to_owned));
+    read(&told)
 }
 
 /// True if the step has ended branches that a return had kept, and no new submit lies in between. Then the engine has
@@ -100,9 +116,6 @@ fn tell_changes(
 /// True for a fact that can remove a decision from its place, or put it back.
 pub(crate) fn may_undo(before: &Instance, event: &Event) -> bool {
     match event {
-        Event::Back(
-            BackEvent::PathCut(_) | BackEvent::RegionReopened(_) | BackEvent::WentStraightBack(_),
-        ) => true,
         Event::Token(TokenEvent::RegionClosed(closed)) => before.is_aside(closed.region),
         Event::Activity(ActivityEvent::Cancelled(cancelled)) => {
             !before.votes_of(cancelled.activity).is_empty()
@@ -112,8 +125,17 @@ pub(crate) fn may_undo(before: &Instance, event: &Event) -> bool {
                 && before.item(changed.item).is_some_and(|(_, item)| is_decided(item))
         }
         Event::Task(TaskEvent::Opened(task)) => task.items.iter().any(|new| is_decided(&new.item)),
-        _ => false,
+        _ => moves_visits(event),
     }
+}
+
+fn moves_visits(event: &Event) -> bool {
+    matches!(
+        event,
+        Event::Back(
+            BackEvent::PathCut(_) | BackEvent::RegionReopened(_) | BackEvent::WentStraightBack(_)
+        )
+    )
 }
 
 fn is_decided(item: &WorkItem) -> bool {

@@ -15,7 +15,7 @@ mod set_aside;
 mod event_branches;
 mod end_instance;
 pub(crate) mod first_decision;
-mod return_to_caller;
+pub(crate) mod return_to_caller;
 mod leave;
 mod enter_node;
 mod earlier_people;

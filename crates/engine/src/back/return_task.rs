@@ -105,12 +105,19 @@ pub(crate) fn return_task(
         return previous_signer::step_back(ctx, item, operator, reason, variables);
     }
     let siblings = siblings_of(rules).or(*siblings);
+    let straight_back = match resubmit {
+        Some(resubmit) => *resubmit == Resubmission::StraightBack,
+        None => rules.back.resubmit == Resubmit::StraightBack,
+    };
     let (candidate, starts_anew) =
         match destination(ctx, branch, rules, to, ctx.state().caller_path())? {
             Destination::Own { candidate, starts_anew } => (candidate, starts_anew),
             Destination::OfCaller(node) => {
                 if !is_only_a_vote(ctx, item, operator, reason) {
                     warn_of_values(ctx, branch, variables);
+                    if straight_back {
+                        straight_back::warn(ctx, element, "the request returns to the caller");
+                    }
                     leave_to_caller(
                         ctx,
                         (branch, Some(item)),
@@ -123,10 +130,6 @@ pub(crate) fn return_task(
                 return Ok(());
             }
         };
-    let straight_back = match resubmit {
-        Some(resubmit) => *resubmit == Resubmission::StraightBack,
-        None => rules.back.resubmit == Resubmit::StraightBack,
-    };
     let back = GoBack {
         kind: BackKind::Return,
         operator: &operator.user,

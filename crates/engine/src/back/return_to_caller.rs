@@ -22,7 +22,7 @@ use super::{leave, undo};
 /// The name under which a caller refers to the initiator of the root instance.
 const INITIATOR: &str = "initiator";
 /// Code of the outcome of an instance that was returned to its caller.
-const RETURNED: &str = "returned";
+pub(crate) const RETURNED: &str = "returned";
 
 /// Nodes of this instance, and of its callers, that a called instance may return to.
 pub(crate) fn caller_path(ctx: &Ctx<'_>, branch: LocalId, call: ElementIndex) -> CallerPath {

@@ -29,7 +29,7 @@ pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec
         || state.branch(desk.branch).readmission.is_some()
         || desk.needs_person()
         || desk.ctx.element(desk.element).extras().pays == Some(true)
-        || objections::needs_person(desk.ctx, desk.element)
+        || objections::needs_person(desk.ctx, desk.branch, desk.element)
         || !objections::before_line_back(desk.ctx, desk.element).is_empty()
     {
         return;

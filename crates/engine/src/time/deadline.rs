@@ -170,7 +170,7 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
             .then(|| crate::account::rules::objection_to_pass(ctx, task))?
     };
     let passes = word.is_none_or(|it| weight::of(ctx, element, it) < Weight::Asks);
-    let was_refused = passes && objections::needs_person(ctx, element);
+    let was_refused = passes && objections::needs_person(ctx, branch, element);
     let why = who_must_decide(ctx, task, rules, speaks_for).or(was_refused.then_some(UNANSWERED));
     // A cashier's task may lead to somebody else. A handler that ends has refunded, whichever line it took.
     let claims_money = if passes {

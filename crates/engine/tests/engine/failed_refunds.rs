@@ -50,6 +50,17 @@ fn a_refund_that_an_event_has_ended_counts_only_if_another_has_followed() {
 }
 
 #[test]
+fn each_of_two_refunds_has_to_succeed() {
+    for (first, is_refunded) in [("complete-job one", true), ("error one code=NO", false)] {
+        let handler = "sub refund undoes {\nstart rs -> one\njob one pays=true -> two
+            boundary rb on=one error=NO -> two\njob two pays=true -> re\nend re\n}";
+        let mut family = returned(handler, IDLE);
+        family.caller(&format!("{first}; complete-job two"));
+        pays_again(family, is_refunded);
+    }
+}
+
+#[test]
 fn a_called_process_refunds_unless_its_job_fails() {
     let handler =
         "<callActivity id=\"refund\" isForCompensation=\"true\" calledElement=\"child\"/>";

@@ -347,10 +347,14 @@ fn a_later_call_pays_no_other_value_than_an_earlier_one_has_approved_and_kept() 
 }
 
 #[test]
-fn an_added_approver_who_has_rejected_is_in_the_next_call_unless_the_initiator_had_it() {
-    for (to, acts, is_asked) in [("a", "", true), ("d", "complete d user=ines; ", false)] {
+fn an_added_approver_who_has_rejected_is_in_the_next_call_unless_the_initiator_has_changed_it() {
+    for (to, acts, is_asked) in [
+        ("a", "", true),
+        ("d", "complete d user=ines; ", true),
+        ("d", "complete d user=ines $amount=5; ", false),
+    ] {
         let line = format!("x\nxor x -> {to} [= calledOutcomeClass = \"rejected\"], e default");
-        let on_reject = if is_asked { "+onReject=previous" } else { "+onReject=initiator" };
+        let on_reject = if to == "a" { "+onReject=previous" } else { "+onReject=initiator" };
         for (behind, rule) in [(line.as_str(), ""), ("e", on_reject)] {
             let mut family = Family::start(
                 &format!(

@@ -30,6 +30,7 @@ mod begun_anew;
 mod tied_branches;
 mod dropped_nodes;
 mod later_calls;
+mod left_out_approvers;
 mod guarded_results;
 mod calculated_fields;
 mod hidden_words;

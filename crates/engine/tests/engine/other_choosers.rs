@@ -21,7 +21,7 @@ fn a_draft_is_the_request_whoever_fills_it_in() {
     }
     let by_clerk = process.replace("ines", "sam");
     let acts = format!("start by=ines; complete d user=sam $price=1; {BOB_RAISES}");
-    says(&after(&by_clerk, &acts), "= pay");
+    says(&after(&by_clerk, &acts), "= a");
 }
 
 #[test]

@@ -269,12 +269,13 @@ fn an_added_approver_stays_when_a_line_leads_back_to_the_task() {
 }
 
 #[test]
-fn an_added_approver_goes_when_an_earlier_task_is_done_again() {
+fn an_added_approver_who_has_rejected_goes_when_the_initiator_changes_the_request() {
     let process = "start s -> d\nuser d assignee=ines -> a\nuser a assignee=ann -> x
         xor x -> d [= decision = \"reject\"], pay default\njob pay -> e\nend e";
     let acts = "start by=ines; complete d user=ines; add a user=ann who=x at=before; \
                 complete a user=x decision=reject; complete d user=ines";
-    is_paid_after(process, acts, &["ann"]);
+    is_paid_after(process, acts, &["x", "ann"]);
+    is_paid_after(process, &format!("{acts} $amount=5"), &["ann"]);
 }
 
 #[test]

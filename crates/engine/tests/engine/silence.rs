@@ -1,9 +1,12 @@
-//! Silence does not overrule a reject, unless the request has changed or has been with the initiator.
+//! Silence does not overrule a reject, unless the request has changed.
 
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
+use crate::owed_people::says;
 
 const HOUR: &str = "wait 3600000";
+const COUNT: &str = r#"<scriptTask id="k"><extensionElements><zeebe:script expression="= n + 1" resultVariable="n"/></extensionElements></scriptTask>
+flow k -> a"#;
 
 fn after(process: &str, called: &str, acts: &str) -> Family {
     let mut family = Family::start(process, called);
@@ -20,9 +23,13 @@ fn a_line_back_with_the_same_request_needs_a_person() {
         "sub p -> x {\nstart ps -> a\nuser a who=cfo +guarded=amount -> pe\nend pe\n}\nboundary t on=p duration=PT1H -> pay",
     ] {
         let node = if guard.starts_with("sub") { "a" } else { "p" };
-        for (who, change, is_paid) in
-            [("bob", "", false), ("bob", "$amount=5", true), ("ines", "", true)]
-        {
+        for (who, change, is_paid) in [
+            ("bob", "", false),
+            ("bob", "$amount=5", true),
+            ("ines", "", false),
+            ("ines", "$note=1", false),
+            ("ines", "$amount=5", true),
+        ] {
             let process = format!(
                 "start s -> p\n{guard}\nxor x -> d [= decision = \"reject\"], pay default
                 user d who={who} -> p\njob pay pays=true -> e\nend e"
@@ -102,4 +109,78 @@ fn a_new_submit_gets_round_whoever_has_rejected_only_with_a_change() {
             assert_eq!(family.state(), state, "{rules}, {change}");
         }
     }
+}
+
+#[test]
+fn only_a_guarded_change_answers_the_reject_of_an_added_approver() {
+    for (guard, change, is_paid) in [
+        ("+guarded=amount", "$note=1", false),
+        ("+guarded=amount", "$amount=5", true),
+        ("", "", false),
+        ("", "$note=1", true),
+    ] {
+        let process = format!(
+            "start s -> d\nuser d assignee=ines -> k\nCOUNT\nuser a who=ann {guard} +onReject=initiator -> pay
+            job pay pays=true -> e\nend e"
+        )
+        .replace("COUNT", COUNT);
+        let acts = format!(
+            "complete d user=ines $n=0; add a user=ann who=law; complete a user=law decision=reject; \
+             complete d user=ines {change}; complete a user=ann"
+        );
+        assert_eq!(after(&process, IDLE, &acts).state() == "pay", is_paid, "{guard} {change}");
+    }
+}
+
+#[test]
+fn no_deadline_approves_a_refused_value_that_has_come_back() {
+    for (amount, is_paid) in [(100, false), (70, true)] {
+        let process = "start s -> d\nuser d who=bob -> a
+            user a who=cfo +onReject=d +guarded=amount deadline=PT1H/pass -> b
+            user b who=carl -> pay\njob pay pays=true -> e\nend e";
+        let acts = format!(
+            "complete d user=bob; complete a user=cfo decision=reject; complete d user=bob $amount=5; \
+             complete a user=cfo; complete b user=carl $amount={amount}; {HOUR}"
+        );
+        assert_eq!(after(process, IDLE, &acts).state() == "pay", is_paid, "{amount}");
+    }
+}
+
+#[test]
+fn a_line_back_in_a_run_needs_a_person_for_the_same_item() {
+    let process = "start s -> p\nsub p -> e {
+        <multiInstanceLoopCharacteristics isSequential=\"true\"><loopCardinality>2</loopCardinality></multiInstanceLoopCharacteristics>
+        start ps -> a\nuser a who=cfo deadline=PT1H/pass -> x\nxor x -> d [= decision = \"reject\"], pay default
+        user d who=bob -> a\njob pay pays=true -> pe\nend pe\n}\nend e";
+    let acts = format!("complete a user=cfo decision=reject; complete d user=bob; {HOUR}");
+    let mut family = after(process, IDLE, &acts);
+    assert_eq!(family.state(), "a");
+    family.caller("complete a user=cfo");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_flag_spares_nobody_who_has_sent_the_same_request_back_before_a_payment() {
+    let process =
+        "start s -> d\nuser d who=ines -> x\nxor x -> pay [= seen = true], f default\njob f -> a
+        user a who=cfo +onReject=d -> pay\njob pay pays=true -> e\nend e";
+    let acts = "complete d user=ines; complete-job f $seen=true; complete a user=cfo decision=reject; \
+                complete d user=ines";
+    says(&after(process, IDLE, acts).state(), "has refused");
+}
+
+#[test]
+fn an_added_approver_outlasts_a_return_out_of_a_call_that_was_to_come_straight_back() {
+    let mut family = after(
+        "start s -> d\nuser d assignee=ines -> c\nCALL\nflow c -> pay\njob pay pays=true -> e\nend e",
+        "start s -> m\nuser m who=max back.resubmit=straight_back -> e\nend e",
+        "complete d user=ines",
+    );
+    let told = family.child("add m user=max who=law at=parallel; return m user=law to=initiator");
+    says(&told, "STRAIGHT_BACK_NOT_POSSIBLE");
+    family.caller("complete d user=ines");
+    family.child("complete m user=max");
+    assert_eq!(family.state(), "c");
+    family.child("complete m user=law");
+    assert_eq!(family.state(), "pay");
 }

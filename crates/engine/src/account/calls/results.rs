@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Mapping};
 
-use super::{handed, is_named_from, newest_called, outputs};
-use crate::account::{Point, called, has_effect, pays, rests, still_to_come};
+use super::{handed, in_caller, is_named_from, newest_called, outputs};
+use crate::account::{Point, called, can_reach, has_effect, pays, rests, still_to_come};
 use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
 use crate::instance::Instance;
@@ -159,6 +159,13 @@ pub(crate) fn has_below(
     let has_one = |it: &Model| it.definition().elements.iter().any(is_such);
     matches!(model.definition().element(call).kind, ElementKind::CallActivity(_))
         && called_at(ctx, model, call).is_some_and(|it| is_any_from(ctx, &it, &has_one))
+}
+
+/// True if the flow can come to a payment behind a node, here or in a caller.
+pub(crate) fn has_payment_behind(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let behind = can_reach(ctx.model.definition(), [Point::Out(node)], Some(node));
+    behind.into_iter().any(|it| leads_to_payment(ctx, it.element()))
+        || in_caller(ctx, |it, call| has_payment_behind(it, call.element)) == Some(true)
 }
 
 /// True if a task of this process guards something, or one of a process that it calls or is called by.

@@ -1,7 +1,9 @@
 //! A handler that has come to its end need not have refunded anything: an error or a timer inside may have led past that.
 
+use bpmn::ElementIndex;
+
 use super::has_payment;
-use crate::account::{called, choices, interrupted, pays, refusals};
+use crate::account::{Point, called, can_reach, choices, interrupted, pays, refusals};
 use crate::back::{Spot, effects};
 use crate::ctx::Ctx;
 use crate::event::Automatic;
@@ -23,7 +25,7 @@ pub(super) fn is_undone(ctx: &Ctx<'_>, visit: VisitId) -> bool {
         .any(|it| has_failed(ctx, it))
 }
 
-/// True for a visit that was skipped, and for a sub-process or call whose refund has failed.
+/// True for a visit that was skipped, and for a sub-process or call whose refund has failed or is no longer known.
 fn has_failed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     let of_call = |there: &Ctx<'_>| {
         let is_marked = choices::all(there).any(|it| has_payment(there, it));
@@ -31,10 +33,10 @@ fn has_failed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     };
     visit.done.as_ref().is_some_and(|it| it.automatic == Some(Automatic::Skipped))
         || visit.region.is_some_and(|it| fails_in(ctx, it, has_payment(ctx, visit.element)))
-        || visit.called.last().is_some_and(|it| called::inside(ctx, *it, of_call) == Some(true))
+        || visit.called.last().is_some_and(|it| called::inside(ctx, *it, of_call) != Some(false))
 }
 
-/// The last of the steps with `pays` must have succeeded. Without such a mark, any step may be the refund.
+/// Each step with `pays` must have succeeded in the end, or one that stands in for it. Without such a mark, any step may be the refund.
 fn fails_in(ctx: &Ctx<'_>, region: LocalId, is_marked: bool) -> bool {
     let state = ctx.state();
     let spots = state.branches_in(vec![region]).into_iter().flat_map(|branch| {
@@ -55,7 +57,12 @@ fn fails_in(ctx: &Ctx<'_>, region: LocalId, is_marked: bool) -> bool {
             pays(ctx.element(visit.element))
                 || (has_payment(ctx, visit.element) && visit.region.is_none())
         };
-        return spots.iter().filter(refunds).max_by_key(age).is_none_or(is_in_vain);
+        let refunds = Vec::from_iter(spots.iter().filter(refunds));
+        let is_made_up = |failed: &Spot| {
+            let mut later = refunds.iter().filter(|it| age(it) > age(&failed) && !is_in_vain(it));
+            later.any(|it| stands_in(ctx, it.visit(state).element, failed.visit(state).element))
+        };
+        return refunds.is_empty() || refunds.iter().any(|it| is_in_vain(it) && !is_made_up(it));
     }
     let is_last = |spot: &&Spot| {
         let own = spot.visit(state);
@@ -65,4 +72,18 @@ fn fails_in(ctx: &Ctx<'_>, region: LocalId, is_marked: bool) -> bool {
             .all(|it| it.element != own.element || it.number <= own.number)
     };
     spots.iter().filter(is_last).any(is_broken_off)
+}
+
+/// True for the same step once more, and for one that would not have followed its success anyway.
+fn stands_in(ctx: &Ctx<'_>, step: ElementIndex, failed: ElementIndex) -> bool {
+    let definition = ctx.model.definition();
+    let follows = |from, to| can_reach(definition, [from], None).contains(&Point::In(to));
+    let is_end = |it: Point| {
+        ctx.element(it.element()).outgoing.is_empty()
+            && ctx.element(it.element()).parent == ctx.element(step).parent
+    };
+    let without = can_reach(definition, [Point::Out(failed)], Some(step));
+    step == failed
+        || (follows(Point::In(failed), step)
+            && without.into_iter().any(|it| it.element() != step && is_end(it)))
 }

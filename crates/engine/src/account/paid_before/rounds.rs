@@ -95,7 +95,10 @@ pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u
     // A skip frees one payment, so it must be newer than the last.
     let since = own.iter().map(|it| it.gave).max().unwrap_or_default();
     let all = Vec::from_iter(own.into_iter().chain(of_callers(ctx, with_runs)));
-    let repeated = all.iter().filter(|it| is_repeated(ctx, (branch, here.element), it, &all));
+    let repeated = all.iter().filter(|it| {
+        may_be_repeated(ctx, here.element, it)
+            && !has_other_item(ctx, (branch, here.element), it, &all)
+    });
     repeated.map(|it| (it.nodes.clone(), since)).collect()
 }
 
@@ -130,33 +133,37 @@ fn names_at<'c>(ctx: &'c Ctx<'_>, step: ElementIndex) -> Vec<&'c str> {
     all.map(String::as_str).collect()
 }
 
-fn is_repeated(
+/// True if nothing but `paysFor` could tell an earlier payment from that of a step.
+fn may_be_repeated(ctx: &Ctx<'_>, step: ElementIndex, earlier: &Payment) -> bool {
+    let own = names_at(ctx, step);
+    let has_same_names = own.iter().all(|name| earlier.item.iter().any(|it| it.0 == *name));
+    match earlier.is_beside {
+        true => {
+            earlier.nodes.contains(&ctx.element(step).id) || (has_same_names && !own.is_empty())
+        }
+        false => earlier.is_behind_round || (earlier.is_before_event && has_same_names),
+    }
+}
+
+/// True if a branch has another value for something that an earlier payment was for. An item without a value is no
+/// new one, unless its loop is over, or the step names an item of its own.
+fn has_other_item(
     ctx: &Ctx<'_>,
     (branch, step): (LocalId, ElementIndex),
     earlier: &Payment,
     all: &[Payment],
 ) -> bool {
     let own = names_at(ctx, step);
-    let differs = |(name, paid): &(String, Value)| Some(value(ctx, branch, name)? != *paid);
-    // An item without a value is no new one, unless its loop is over, or this step names an item of its own.
     let has_own_item = !own.is_empty() && own.iter().all(|it| value(ctx, branch, it).is_some());
-    let is_succeeded = |(name, paid): &(String, Value)| {
-        let later = all.iter().filter(|it| !it.is_behind_round);
-        later.flat_map(|it| &it.item).any(|it| it.0 == *name && it.1 != *paid)
-    };
-    let is_other = |part: &(String, Value)| {
-        differs(part).unwrap_or_else(|| {
-            !own.contains(&&*part.0)
-                && (has_own_item || !earlier.is_before_round || is_succeeded(part))
-        })
-    };
-    let is_same_step = earlier.nodes.contains(&ctx.element(step).id);
-    let has_same_names = own.iter().all(|name| earlier.item.iter().any(|it| it.0 == *name));
-    let may_be_same = match earlier.is_beside {
-        true => is_same_step || (has_same_names && !own.is_empty()),
-        false => earlier.is_behind_round || (earlier.is_before_event && has_same_names),
-    };
-    may_be_same && !earlier.item.iter().any(is_other)
+    earlier.item.iter().any(|(name, paid)| match value(ctx, branch, name) {
+        Some(now) => now != *paid,
+        None => {
+            let mut later = all.iter().filter(|it| !it.is_behind_round).flat_map(|it| &it.item);
+            let is_over =
+                !earlier.is_before_round || later.any(|it| it.0 == *name && it.1 != *paid);
+            !own.contains(&name.as_str()) && (has_own_item || is_over)
+        }
+    })
 }
 
 /// A variable or its member as a branch sees it, or else its caller. A number and its digits are the same, and case does not count.

@@ -1,4 +1,4 @@
-//! Which variables a node guards. `*` stands for what the initiator has entered.
+//! Which variables a node guards. `*` stands for the request: what the initiator has entered, and those who prepare it.
 
 use std::collections::BTreeSet;
 
@@ -6,10 +6,10 @@ use bpmn::ElementIndex;
 
 use super::{is_field_of_draft, is_field_of_start};
 use crate::account::words::EVERY;
-use crate::account::{Point, called, can_reach, locals};
+use crate::account::{Point, by_people, called, can_reach, choices, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
-use crate::instance::{Holder, Instance, Visit};
+use crate::instance::{DECISION, Holder, Instance, Visit};
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
 
@@ -39,14 +39,29 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
             || writes.any(|it| it.0.writer.as_ref().is_some_and(|it| it.is_submit))
     };
     // What the initiator enters in a task before the node, such as a draft, is her request too.
-    let is_of_initiator = || {
+    let is_of_request = || {
         let until = ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at);
         let mut names = locals::mapped_out_to(ctx.model, name).into_iter();
         names.any(|it| is_entered_for_initiator(ctx, it, until) || is_filled_in_rework(ctx, it))
+            || is_prepared(ctx, name, until)
     };
     let guarded = &rules_of(ctx, node).guarded;
-    guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_initiator())))
+    guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_request())))
         || locals::is_guarded_as_local(ctx, node, name)
+}
+
+/// True if a person has given a variable its first value before a revision, as a buyer does with a price. What guards
+/// write, such as a comment, is no part of the request.
+fn is_prepared(ctx: &Ctx<'_>, name: &str, until: u64) -> bool {
+    let mut changes = ctx.state().account().changes_at(0).take_while(|it| it.0 < until);
+    let first = changes.find(|it| it.1.before.iter().any(|it| &*it.0 == name));
+    first.is_some_and(|(_, change)| {
+        let task = change.writer.as_ref().and_then(|it| by_people::written_at(ctx, it));
+        by_people::is_theirs(ctx, change, name)
+            && !task.is_some_and(|it| choices::is_guard(ctx, it))
+            && !ctx.model.stands_for_decisions(name)
+            && name != DECISION
+    })
 }
 
 /// True for a variable of the process that a start could have brought, although it is no field.
@@ -69,10 +84,15 @@ pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, un
     is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
 }
 
-/// True if the initiator has first filled a field of her draft in a task from which a line leads back to others.
+/// True if the initiator has first sent a variable in a task from which a line leads back to others. Of the fields of a
+/// form, only those of her draft count.
 fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
     let sent = ctx.state().account().request().and_then(|it| Some((it, *it.sent.get(name)?)));
-    let Some((request, sent)) = sent.filter(|_| is_field_of_draft(ctx, name)) else { return false };
+    let counts = || {
+        is_field_of_draft(ctx, name)
+            || (is_beside_form(ctx, name) && !ctx.model.verdicts().contains(name))
+    };
+    let Some((request, sent)) = sent.filter(|_| counts()) else { return false };
     let visits = ctx.state().visits_that_stand();
     let visits = || visits.iter().map(|it| it.1).filter(|it| it.gave <= sent);
     let is_hers = |it: &&Visit| request.tasks.contains_key(&it.element);

@@ -82,9 +82,15 @@ fn in_force(ctx: &Ctx<'_>, to: Option<LocalId>, places: &[Point]) -> Vec<Waiver>
     waivers
 }
 
-/// True if a node guards a variable, or anything that the file makes of it.
+/// True if a node guards a variable, or anything that the file makes of it. A gateway stands for the guarded values that
+/// it reads.
 pub(crate) fn is_at_stake(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
-    ctx.model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false))
+    let is_read = |made: &str| {
+        !way::is_decision(ctx.element(node))
+            && choices::read_at(ctx, node).any(|it| **it == *made)
+            && (choices::is_guarded(ctx, name) || choices::is_guarded(ctx, made))
+    };
+    ctx.model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false) || is_read(it))
 }
 
 /// True if a new submit with another value of a variable would outdate the votes of a node that names no variable.
