@@ -16,8 +16,8 @@ use expr::Value;
 use super::objections::{self, Called};
 use super::recount::Retry;
 use super::{
-    Entry, Point, by_people, called, calls, can_reach, choices, rests, still_to_come, tokens,
-    waivers,
+    Entry, Point, by_people, called, calls, can_reach, choices, interrupted, rests, still_to_come,
+    tokens, waivers,
 };
 use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_going_back, is_retracted, is_undone_by_engine, refuses};
@@ -149,12 +149,28 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
         }
         match it.undone_at > account.submitted_at() {
             true => it.is_undone_by_engine || it.ends_with_refusal,
-            false => {
-                it.ends_with_refusal && objections::is_unchanged(ctx, Instance::ROOT_BRANCH, it.at)
-            }
+            false => it.ends_with_refusal && outlasts_submit(ctx, *node, it.at),
         }
     });
     found
+}
+
+/// True if the initiator has changed nothing since a refusal. What a guard has refused is not paid either, whatever else
+/// she has changed, unless another guard takes its place.
+fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
+    let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
+    let has_other_guard = || {
+        let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
+        let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
+        let is_guard = |it| choices::is_guard(ctx, it);
+        visits.any(|it| {
+            it.gave > refused_at && is_guard(it.element) && interrupted::has_approved(ctx, it)
+        }) || still_to_come(ctx.model.definition(), &places).into_iter().any(is_guard)
+    };
+    let is_same = objections::is_same_request(ctx, root, node, refused_at);
+    is_same
+        && (!rests::changed(state, root, refused_at, 0).iter().any(|it| it.is_by_initiator)
+            || (guards(ctx, node) && calls::has_payment_behind(ctx, node) && !has_other_guard()))
 }
 
 /// The calls that were undone since the last new submit, with a refusal as the last word of a node in them.
@@ -225,7 +241,7 @@ fn outlasts_return(ctx: &Ctx<'_>, vote: &Transition) -> bool {
     let is_strict = || {
         guards(ctx, vote.element)
             || (calls::has_payment_behind(ctx, vote.element)
-                && objections::is_unchanged(ctx, Instance::ROOT_BRANCH, vote.revision))
+                && objections::is_unchanged(ctx, vote.revision))
     };
     let counts = |by: &str| by != vote.operator || (is_strict() && !is_retracted(vote));
     objections::undoer(vote).is_some_and(counts) || outlasts_move(ctx, vote)
@@ -363,7 +379,8 @@ fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
 }
 
 /// True for a variable that nobody guards and the file does not compute, if it chooses at or before a node in
-/// another way than through a guarded field, or a result that the node guards and has never objected to.
+/// another way than through a guarded field, or a result that the node guards and has never objected to. A number
+/// that goes into such a result counts as guarded.
 fn may_turn(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let definition = ctx.model.definition();
     let is_guarded_field = |it: &String| {
@@ -371,12 +388,18 @@ fn may_turn(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
             && choices::is_guarded(ctx, it))
             || (choices::concerns(ctx, node, it, false) && !ctx.state().has_had_objection(node))
     };
+    let is_figure_of_result = || {
+        matches!(ctx.state().variable(Instance::ROOT_BRANCH, name), Some(Value::Number(_)))
+            && waivers::is_at_stake(ctx, node, name)
+            && !ctx.state().has_had_objection(node)
+    };
     let made = ctx.model.made_of(name).into_iter().filter(|it| !is_guarded_field(it));
     let choosers = made.flat_map(|it| ctx.model.choosing_by(&it));
     // A script chooses only by way of its result.
     let choosers = choosers.filter(|it| !rests::is_script(&ctx.element(*it).kind));
     definition.elements.iter().flat_map(model::results).all(|it| it != name)
         && !choices::is_guarded(ctx, name)
+        && !is_figure_of_result()
         && can_reach(definition, choosers.map(Point::In), None).contains(&Point::In(node))
 }
 

@@ -219,7 +219,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             || is_owed_in_call(ctx, it, *node, is_paid)
             || open_votes::has_objection(ctx, *node, it.at, counts)
             || (counts && !objections::unanswered_at(ctx, *node).is_empty())
-            || (counts && objections::has_refused_the_same(ctx, it.branch, *node))
+            || (counts && objections::refusers(ctx, it.branch, *node).is_some())
             || (is_paid && objections::may_have_forgotten(ctx, *node))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at) && last.is_none_or(|last| last.number < visit) && counts

@@ -108,10 +108,9 @@ pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) 
     let made = BTreeSet::from_iter(round.iter().flat_map(|it| results(ctx, it)));
     let is_guarded =
         |name: &str| model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false));
-    let is_comment = |name: &str| {
-        let own = round.iter().filter(|it| it.element == node);
-        !is_guarded(name) && own.flat_map(|it| changed_at(ctx, it)).any(|it| **it == *name)
-    };
+    let own = round.iter().filter(|it| it.element == node).flat_map(|it| changed_at(ctx, it));
+    let own = Vec::from_iter(own.map(|it| &**it));
+    let is_comment = |name: &str| own.contains(&name) && !is_guarded(name);
     let has_items = |count: &Arc<str>| {
         let mut read = model.building_on(count).into_iter().flat_map(|it| model.read_by(it.1));
         // A log of the levels, their words and their comments collects no item.
@@ -123,11 +122,11 @@ pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) 
     // A worker that only names the next level may say more about it, such as an address.
     let only_names = |visit: &Visit| {
         let record = ctx.state().effects().get((visit.element, visit.number));
-        let mut given = record.iter().flat_map(|it| &it.answered).chain(changed_at(ctx, visit));
+        let given = record.iter().flat_map(|it| &it.answered).chain(changed_at(ctx, visit));
         is_job(ctx, visit)
             && !has_work
             && choices::is_guard(ctx, node)
-            && !given.any(|it| is_guarded(it))
+            && !given.map(|it| &**it).chain(own.iter().copied()).any(is_guarded)
     };
     entered.filter(|it| !only_names(it)).flat_map(|it| changed_at(ctx, it)).any(|it| is_item(it))
         || made.iter().filter(|it| model.grows(it)).any(has_items)

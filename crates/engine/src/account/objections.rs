@@ -1,19 +1,23 @@
 //! A person's no outlasts the round or call in which it was said. Neither their older approval nor their silence
 //! speaks over it.
 
-use std::cell::LazyCell;
+mod same_request;
+
 use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, Mode, OnReject};
 
+pub(crate) use self::same_request::{
+    before_line_back, is_same_request, is_unchanged, outlasts_initiator, refusers, refusers_in,
+};
 use super::called::inside;
-use super::{Point, by_people, calls, can_reach, choices, interrupted, rests, way};
+use super::{Point, can_reach};
 use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_going_back, is_retracted, objects, refuses};
-use crate::back::{Spot, rules_of};
+use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::{BackKind, UndoneBy};
-use crate::instance::{Doer, Instance, OUTCOME_VARIABLES, Transition, Undoer, Visit};
+use crate::instance::{Doer, Instance, Transition, Undoer};
 use crate::key::{Key, LocalId, Millis};
 
 /// The person whose return, reject or retract has undone a decision.
@@ -58,77 +62,6 @@ pub(crate) fn unanswered_people(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<S
     found.into_iter().map(|it| it.operator).collect()
 }
 
-/// True if nothing that could answer a refusal has changed since a revision. Only what its node guards can, if that
-/// guards anything.
-pub(crate) fn is_same_request(
-    ctx: &Ctx<'_>,
-    branch: LocalId,
-    node: ElementIndex,
-    since: u64,
-) -> bool {
-    if !choices::is_guard(ctx, node) {
-        return is_unchanged(ctx, branch, since);
-    }
-    let changed = rests::changed(ctx.state(), branch, since, 0);
-    !changed.iter().any(|it| choices::concerns(ctx, node, &it.name, false))
-}
-
-/// True if nothing has changed since a revision but what the file computes by itself, such as a count of rounds.
-pub(super) fn is_unchanged(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> bool {
-    let computed = LazyCell::new(|| calls::computed(ctx));
-    rests::changed(ctx.state(), branch, since, 0).iter().all(|it| {
-        OUTCOME_VARIABLES.contains(&&*it.name)
-            || (computed.contains(&*it.name) && !by_people::have_set(ctx, &it.name))
-    })
-}
-
-/// True if a refusal at a revision is not answered by a new request of the initiator.
-pub(crate) fn outlasts_initiator(ctx: &Ctx<'_>, node: ElementIndex, at: u64) -> bool {
-    at >= earlier_call::with_initiator_at(ctx.state())
-        || is_same_request(ctx, Instance::ROOT_BRANCH, node, at)
-}
-
-/// Those who have refused at the last visit of a node, if lines have led back to it without a new request.
-pub(crate) fn before_line_back(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
-    let last = decided(ctx, Instance::ROOT_BRANCH, node).pop();
-    let last = last.filter(|it| {
-        super::refusals::is_refused(ctx, it) && outlasts_initiator(ctx, node, it.gave)
-    });
-    let votes = last.iter().flat_map(|it| &it.decided);
-    votes.filter(|it| refuses(it)).map(|it| it.operator.clone()).collect()
-}
-
-/// The visits of a node that came to a decision, oldest first, without those for other items than a branch has. None
-/// unless the flow has come there again, and anybody may have refused.
-fn decided<'c>(ctx: &'c Ctx<'_>, from: LocalId, node: ElementIndex) -> Vec<&'c Visit> {
-    let state = ctx.state();
-    if !(state.account().has_refusal() || ctx.model.has_calls()) || state.visits(node) < 2 {
-        return Vec::new();
-    }
-    let way = state.way().into_iter().filter(|it| !state.is_of_another_item(it.0, from));
-    let mut found = Vec::from_iter(way.map(|(branch, index)| Spot { branch, index }.visit(state)));
-    found.retain(|it| it.element == node && (it.done.is_some() || !it.called.is_empty()));
-    found.sort_by_key(|it| it.gave);
-    found
-}
-
-/// True if a node has refused this very request when it last saw it, whatever it has said about others since.
-pub(super) fn has_refused_the_same(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> bool {
-    let state = ctx.state();
-    let visits = decided(ctx, branch, node).into_iter();
-    let visits = visits.map(|it| (it.gave, interrupted::has_refused(ctx, it)));
-    let is_single = way::runs_around(ctx.model.definition(), state, branch).is_empty();
-    let undone = state
-        .decisions()
-        .iter()
-        .filter(|it| it.element == node && is_single && it.undone.is_some() && !is_retracted(it));
-    let mut says = Vec::from_iter(visits.chain(undone.map(|it| (it.revision, refuses(it)))));
-    says.sort_unstable();
-    says.iter().any(|it| it.1)
-        && rules_of(ctx, node).on_reject != OnReject::Line
-        && says.iter().rfind(|it| is_same_request(ctx, branch, node, it.0)).is_some_and(|it| it.1)
-}
-
 /// True if a person has to decide a node because of such a refusal, or a word that holds back. The move of an administrator that leads to the
 /// node again waives none. With `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn needs_person(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> bool {
@@ -142,7 +75,7 @@ pub(crate) fn needs_person(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -
     rules_of(ctx, node).on_reject != OnReject::Line
         && (!unanswered(ctx, node, counts).is_empty()
             || may_have_forgotten(ctx, node)
-            || has_refused_the_same(ctx, branch, node))
+            || refusers(ctx, branch, node).is_some())
 }
 
 /// True if what people have said at a node was undone since the last new submit, and a refusal may be among the

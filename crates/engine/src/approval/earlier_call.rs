@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, Resubmit};
 
-use super::lost_refusals::{is_retracted, refuses};
-use crate::account::words::is_approval;
-use crate::account::{called, objections};
+use crate::account::{called, choices, objections};
 use crate::back;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
-use crate::instance::{Activity, AddedApprover, Doer, EffectRecord, Instance, Transition};
+use crate::instance::{
+    Activity, AddedApprover, DECISION, Doer, EffectRecord, Instance, OUTCOME_VARIABLES, Transition,
+};
 use crate::key::{Key, LocalId};
 
 /// The instances of the undone visits right before this call, newest first.
@@ -21,6 +21,8 @@ struct Earlier {
     of_request: Vec<Key>,
     /// The instances of all visits since the initiator last brought another request, undone or not.
     since_initiator: Vec<Key>,
+    /// Those of all visits for the present request.
+    unchanged: Vec<Key>,
     /// That of the last visit which stands, as when a line has led back to the call.
     passed: Option<Key>,
     /// True if the caller has gone back by itself. That is no new round.
@@ -47,14 +49,15 @@ impl Earlier {
             calls_in(there, node, &runs, there.state().visits(node)).find_map(|it| it.1)
         };
         let child = |it: Key| called::inside(caller, it, child)?;
-        let [instances, of_request, mut since_initiator] =
-            [earlier.instances, earlier.of_request, earlier.since_initiator]
+        let [instances, of_request, mut since_initiator, unchanged] =
+            [earlier.instances, earlier.of_request, earlier.since_initiator, earlier.unchanged]
                 .map(|all| Vec::from_iter(all.into_iter().filter_map(child)));
         since_initiator.retain(|_| with_initiator_at(caller.state()) == 0);
         Some(Self {
             instances,
             of_request,
             since_initiator,
+            unchanged,
             passed: earlier.passed.and_then(child),
             ..earlier
         })
@@ -75,23 +78,25 @@ impl Earlier {
             standing.iter().all(|(_, it)| (it.element, it.number) != (call.element, *number))
         };
         let undone = Vec::from_iter(std::iter::from_fn(|| visits.next_if(is_undone)));
-        let is_of_request = |(number, _): &&(u32, _)| {
-            state.effects().get((call.element, *number)).is_some_and(|it| {
-                it.read_at >= state.account().submitted_at()
-                    || objections::is_same_request(caller, call.branch, call.element, it.read_at)
-            })
+        let read_at =
+            |(number, _): &(u32, _)| Some(state.effects().get((call.element, *number))?.read_at);
+        let is_same = |at| objections::is_same_request(caller, call.branch, call.element, at);
+        let is_of_request = |it: &&(u32, _)| {
+            read_at(it).is_some_and(|at| at >= state.account().submitted_at() || is_same(at))
         };
-        let is_since_initiator = |(number, _): &(u32, _)| {
-            let record = state.effects().get((call.element, *number));
-            record
-                .is_some_and(|it| objections::outlasts_initiator(caller, call.element, it.read_at))
+        let is_since_initiator = |it: &(u32, _)| {
+            read_at(it).is_some_and(|at| objections::outlasts_initiator(caller, call.element, at))
         };
-        let all = calls_in(caller, call.element, &runs, call.visit - 1);
+        let all = || calls_in(caller, call.element, &runs, call.visit - 1);
         let is_same_round = super::added_before::is_done_again(caller, call.element);
         Some(Self {
             instances: undone.iter().filter_map(|it| it.1).collect(),
             of_request: undone.iter().filter(is_of_request).filter_map(|it| it.1).collect(),
-            since_initiator: all.take_while(is_since_initiator).filter_map(|it| it.1).collect(),
+            since_initiator: all().take_while(is_since_initiator).filter_map(|it| it.1).collect(),
+            unchanged: all()
+                .take_while(|it| read_at(it).is_some_and(is_same))
+                .filter_map(|it| it.1)
+                .collect(),
             passed: visits.next().and_then(|it| it.1),
             is_same_round,
             is_retracted,
@@ -269,27 +274,31 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
     instances.find_map(|it| called::inside(ctx, *it, read)?).unwrap_or_default()
 }
 
-/// Those whose last word at a node in these instances is a refusal, unless the node has approved since, or the request
-/// has been with the initiator.
+/// Those whose refusal at a node in these instances has no answer, unless the request has been with the initiator.
 fn refusing_at(ctx: &Ctx<'_>, node: ElementIndex, newest_first: &[Key]) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
+    let mut found = None;
     for key in newest_first.iter().rev().filter(|_| with_initiator_at(ctx.state()) == 0) {
-        called::inside(ctx, *key, |there| {
-            let (state, node) = (there.state(), same_node(ctx, node, there));
-            for vote in state.decisions().iter().filter(|it| Some(it.element) == node) {
-                found.remove(&vote.operator);
-                found.extend((refuses(vote) && !is_retracted(vote)).then(|| vote.operator.clone()));
-            }
-            let visits = state.visits_that_stand().into_iter().map(|it| it.1);
-            let last = visits.filter(|it| Some(it.element) == node).max_by_key(|it| it.gave);
-            if last
-                .and_then(|it| it.done.as_ref())
-                .is_some_and(|it| is_approval(it.decision.as_deref()))
-            {
-                found.clear();
-            }
-        });
+        called::inside(ctx, *key, |there| objections::refusers_in(ctx, node, there, &mut found));
     }
+    found.unwrap_or_default()
+}
+
+/// The earlier instances in which a node had the request that it has now, newest first.
+pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
+    if !choices::is_guard(ctx, node) {
+        return Earlier::of(ctx).unwrap_or_default().unchanged;
+    }
+    let is_same = |there: &Ctx<'_>| {
+        let [then, now] = [there, ctx].map(|it| it.state().variables());
+        let mut differing = now.iter().filter(|it| then.get(it.0) != Some(it.1));
+        !differing.any(|it| {
+            choices::concerns(ctx, node, it.0, false)
+                && !OUTCOME_VARIABLES.contains(&&**it.0)
+                && **it.0 != *DECISION
+        })
+    };
+    let mut found = all(ctx);
+    found.retain(|it| called::inside(ctx, *it, is_same) == Some(true));
     found
 }
 

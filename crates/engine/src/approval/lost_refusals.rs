@@ -160,15 +160,14 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let part = vote::counting_part(rules, task);
     let deciding = task.units.iter().filter(|it| it.part == part).flat_map(|it| &it.items);
     let silent = deciding.map(|it| task.items[it].as_ref()).filter(|it| it.is_pending());
-    let was_returned = |item: &WorkItem| {
-        is_of_one_of(
-            item,
-            &objections::unanswered_people(ctx, ctx.state().activities()[&id].element),
-        )
+    let has_refused = |item: &WorkItem| {
+        let open = &ctx.state().activities()[&id];
+        let mut people = objections::refusers(ctx, open.branch, open.element).unwrap_or_default();
+        people.extend(objections::unanswered_people(ctx, open.element));
+        is_of_one_of(item, &people)
     };
     has_lost(vote::silent_vetoes(rules, task).collect(), objects)
-        || (ctx.state().account().has_refusal()
-            && vote::silent_vetoes(rules, task).any(was_returned))
+        || vote::silent_vetoes(rules, task).any(has_refused)
         || has_lost(silent.collect(), holds_back)
         || (matches!(rules.mode, Mode::Vote { .. })
             && !objecting(ctx, id).is_empty()

@@ -31,12 +31,16 @@ fn a_refund_that_an_event_has_ended_counts_only_if_another_has_followed() {
         ("pays=true", "n", "complete-job back", true),
         ("pays=true", "n", "error back code=NO; complete-job n", false),
         ("pays=true", "hand", "error back code=NO; complete hand user=tom", true),
+        ("pays=true", "inner", "error back code=NO; complete hand user=tom", true),
         ("", "n", "error back code=NO; complete-job n", false),
         ("", "back", "error back code=NO; complete-job back", true),
     ] {
         let other = match next {
             "n" => "job n -> re",
             "hand" => "user hand who=tom pays=true -> re",
+            "inner" => {
+                "sub inner -> re {\nstart is -> hand\nuser hand who=tom pays=true -> ie\nend ie\n}"
+            }
             _ => "",
         };
         let handler = format!(

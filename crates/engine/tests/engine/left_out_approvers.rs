@@ -65,12 +65,25 @@ fn the_old_total_of_a_worker_leaves_out_no_guard_of_it() {
 }
 
 #[test]
-fn a_star_guards_what_others_have_prepared_but_not_what_guards_write() {
+fn a_star_guards_the_figures_that_others_have_entered_but_not_their_comments() {
     let process = "start s -> q\nuser q who=buyer -> m\nuser m who=max +guarded=* -> c\nuser c who=cfo +guarded=* -> k
         user k who=clerk -> pay";
-    let acts = "complete q user=buyer $price=2000; complete m user=max $note=a; complete c user=cfo $note=b";
-    assert_eq!(after(process, &format!("{acts}; complete k user=clerk $price=90000")), "m");
-    assert_eq!(after(process, &format!("{acts}; complete k user=clerk $note=c")), "pay");
+    let acts = "complete q user=buyer $price=2000 $note=a; complete m user=max $note=b; \
+                complete c user=cfo $note=c $bonus=5";
+    for (change, wanted) in
+        [("$price=90000", "m"), ("$price=many", "m"), ("$bonus=50", "c"), ("$note=d", "pay")]
+    {
+        assert_eq!(after(process, &format!("{acts}; complete k user=clerk {change}")), wanted);
+    }
+}
+
+#[test]
+fn a_lower_amount_needs_no_guard_of_its_total() {
+    let process = format!(
+        "start s -> k\n{}\nxor x -> b [= amount > 50], pay default\nuser b who=bob +guarded=total -> c\nuser c who=carl -> pay",
+        script("k", "total", "amount * 2", "x")
+    );
+    assert_eq!(after(&process, "complete b user=bob; complete c user=carl $amount=5"), "pay");
 }
 
 #[test]
@@ -121,6 +134,6 @@ fn a_reopening_behind_a_limit_waives_it_for_that_value() {
     );
     says(&family.caller("reopen a user=root groups=admin reason=fine"), "the lines of x refuse");
     says(&family.caller("complete a user=cfo $amount=9000"), "FIELD_NOT_ALLOWED");
-    family.caller("complete a user=cfo");
+    family.caller("complete a user=cfo $amount=40");
     assert_eq!(family.state(), "pay");
 }

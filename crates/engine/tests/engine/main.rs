@@ -20,6 +20,7 @@ mod paid_once;
 mod failed_refunds;
 mod invoice_lines;
 mod mixed_results;
+mod same_request;
 mod silence;
 mod listened_copies;
 mod listened_results;

@@ -184,3 +184,28 @@ fn an_added_approver_outlasts_a_return_out_of_a_call_that_was_to_come_straight_b
     family.child("complete m user=law");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn the_undone_approval_of_a_colleague_answers_no_reject() {
+    let process = "start s -> a\nuser a who=cfo,ann +guarded=amount deadline=PT1H/pass -> x
+        xor x -> d [= decision = \"reject\"], b default\nuser d who=bob -> a\nuser b who=carl -> pay
+        job pay pays=true -> e\nend e";
+    let acts = format!(
+        "complete a user=cfo decision=reject; complete d user=bob; complete a user=ann; \
+         return b user=carl to=a; {HOUR}"
+    );
+    assert_eq!(after(process, IDLE, &acts).state(), "a");
+}
+
+#[test]
+fn the_note_of_a_clerk_answers_no_rejected_call_where_there_are_guards() {
+    let mut family = after(
+        "start s -> g\nuser g who=max +guarded=amount -> c\nCALL\nflow c -> x\nboundary t on=c duration=PT1H -> pay
+        xor x -> d [= calledOutcomeClass = \"rejected\"], pay default\nuser d who=bob -> c\njob pay pays=true -> e\nend e",
+        "start s -> a\nuser a who=cfo -> e\nend e",
+        "complete g user=max",
+    );
+    family.child("complete a user=cfo decision=reject");
+    family.caller(&format!("complete d user=bob $note=1; {HOUR}"));
+    says(&family.state(), "c lacks the approval");
+}

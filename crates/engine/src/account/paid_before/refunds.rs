@@ -78,9 +78,10 @@ fn fails_in(ctx: &Ctx<'_>, region: LocalId, is_marked: bool) -> bool {
 fn stands_in(ctx: &Ctx<'_>, step: ElementIndex, failed: ElementIndex) -> bool {
     let definition = ctx.model.definition();
     let follows = |from, to| can_reach(definition, [from], None).contains(&Point::In(to));
-    let is_end = |it: Point| {
-        ctx.element(it.element()).outgoing.is_empty()
-            && ctx.element(it.element()).parent == ctx.element(step).parent
+    let is_end = |at: Point| {
+        let it = ctx.element(at.element());
+        it.outgoing.is_empty()
+            && it.parent.is_none_or(|scope| ctx.model.around(step).any(|it| it == scope))
     };
     let without = can_reach(definition, [Point::Out(failed)], Some(step));
     step == failed

@@ -1,15 +1,16 @@
-//! Which variables a node guards. `*` stands for the request: what the initiator has entered, and those who prepare it.
+//! Which variables a node guards. `*` stands for the request: what the initiator has entered, and the figures of others.
 
 use std::collections::BTreeSet;
 
 use bpmn::ElementIndex;
+use expr::Value;
 
 use super::{is_field_of_draft, is_field_of_start};
 use crate::account::words::EVERY;
-use crate::account::{Point, by_people, called, can_reach, choices, locals};
+use crate::account::{Point, by_people, called, can_reach, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
-use crate::instance::{DECISION, Holder, Instance, Visit};
+use crate::instance::{Holder, Instance, Transition, Visit};
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
 
@@ -43,25 +44,34 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
         let until = ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at);
         let mut names = locals::mapped_out_to(ctx.model, name).into_iter();
         names.any(|it| is_entered_for_initiator(ctx, it, until) || is_filled_in_rework(ctx, it))
-            || is_prepared(ctx, name, until)
+            || is_prepared(ctx, node, name, until)
     };
     let guarded = &rules_of(ctx, node).guarded;
     guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_request())))
         || locals::is_guarded_as_local(ctx, node, name)
 }
 
-/// True if a person has given a variable its first value before a revision, as a buyer does with a price. What guards
-/// write, such as a comment, is no part of the request.
-fn is_prepared(ctx: &Ctx<'_>, name: &str, until: u64) -> bool {
-    let mut changes = ctx.state().account().changes_at(0).take_while(|it| it.0 < until);
+/// True if a person has first entered a figure before a node opened or was decided, as a buyer does with a price.
+fn is_prepared(ctx: &Ctx<'_>, node: ElementIndex, name: &str, until: u64) -> bool {
+    let mut changes = ctx.state().account().changes_at(0);
     let first = changes.find(|it| it.1.before.iter().any(|it| &*it.0 == name));
-    first.is_some_and(|(_, change)| {
-        let task = change.writer.as_ref().and_then(|it| by_people::written_at(ctx, it));
+    first.filter(|_| is_figure(ctx, name)).is_some_and(|(at, change)| {
+        let vote = change.writer.as_ref().map_or(at, |it| it.vote);
+        let has_seen = |it: &Transition| it.element == node && it.revision >= vote;
         by_people::is_theirs(ctx, change, name)
-            && !task.is_some_and(|it| choices::is_guard(ctx, it))
-            && !ctx.model.stands_for_decisions(name)
-            && name != DECISION
+            && (at < until || ctx.state().decisions().iter().any(has_seen))
     })
+}
+
+/// True for a number, or a table of the form. A text may be a comment or a status, which everybody writes anew.
+fn is_figure(ctx: &Ctx<'_>, name: &str) -> bool {
+    let is_number = |it: Option<&Value>| matches!(it, Some(Value::Number(_)));
+    let writes = ctx.state().account().changes_since(0).flat_map(|it| &it.before);
+    let mut earlier = writes.filter(|it| &*it.0 == name).map(|it| it.1.as_ref());
+    !ctx.model.stands_for_decisions(name)
+        && (is_number(ctx.state().variable_in(Instance::ROOT_REGION, name))
+            || earlier.any(is_number)
+            || ctx.model.field(name).is_some_and(|it| !it.columns.is_empty()))
 }
 
 /// True for a variable of the process that a start could have brought, although it is no field.
@@ -84,14 +94,12 @@ pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, un
     is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
 }
 
-/// True if the initiator has first sent a variable in a task from which a line leads back to others. Of the fields of a
-/// form, only those of her draft count.
+/// True if the initiator has first sent a field of her draft, or a figure beside the form, in a task from which a line
+/// leads back to others.
 fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
     let sent = ctx.state().account().request().and_then(|it| Some((it, *it.sent.get(name)?)));
-    let counts = || {
-        is_field_of_draft(ctx, name)
-            || (is_beside_form(ctx, name) && !ctx.model.verdicts().contains(name))
-    };
+    let counts =
+        || is_field_of_draft(ctx, name) || (is_beside_form(ctx, name) && is_figure(ctx, name));
     let Some((request, sent)) = sent.filter(|_| counts()) else { return false };
     let visits = ctx.state().visits_that_stand();
     let visits = || visits.iter().map(|it| it.1).filter(|it| it.gave <= sent);

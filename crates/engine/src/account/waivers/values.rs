@@ -4,14 +4,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, FieldAccess};
+use bpmn::{ElementIndex, ElementKind, FieldAccess, FlowIndex};
 
 use super::steps;
 use crate::account::rests::{self, Changed};
 use crate::account::{Entry, Point, called, calls, choices, derived, still_to_come, tokens, way};
 use crate::back::rules_of;
+use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{BackEvent, BackKind, DebtKind, Event};
+use crate::flow::route;
 use crate::instance::{Decision, Instance};
 use crate::key::LocalId;
 use crate::rejection::Rejection;
@@ -101,6 +103,16 @@ fn would_see(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     is_open && choices::concerns(ctx, node, name, true)
 }
 
+/// True for a gateway whose lines refuse nothing with the present values.
+fn is_limit_kept(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let definition = ctx.model.definition();
+    let passes =
+        |it: &FlowIndex| way::can_approve(definition, Point::In(definition.flow(*it).target), None);
+    let choice = || route::choose(ctx, Instance::ROOT_BRANCH, node, &Variables::new()).ok()?;
+    matches!(ctx.element(node).kind, ElementKind::ExclusiveGateway | ElementKind::InclusiveGateway)
+        && choice().is_some_and(|it| it.flows.iter().all(passes))
+}
+
 /// The changes that outdate a waiver. A variable that had no value counts only if it belongs to the request.
 fn changes(
     ctx: &Ctx<'_>,
@@ -108,6 +120,9 @@ fn changes(
     (node, at): Waiver,
 ) -> Vec<Changed> {
     let state = ctx.state();
+    if is_limit_kept(ctx, node) {
+        return Vec::new();
+    }
     let since = state.account().waived_at(DebtKind::Value, at).unwrap_or(at);
     let mut all = rests::changed(state, Instance::ROOT_BRANCH, since, 0);
     if let Some(branch) = to.filter(|_| ctx.element(node).parent.is_some()) {

@@ -1,0 +1,160 @@
+//! A refusal is about a request. It holds as long as that is the same, by whichever way the flow comes back to its
+//! node: a return, a line, a move or a new call.
+
+use std::collections::BTreeSet;
+
+use bpmn::{ElementIndex, OnReject};
+use expr::Value;
+
+use crate::account::rests::{self, Changed};
+use crate::account::{by_people, called, calls, choices, derived, interrupted, way};
+use crate::approval::earlier_call;
+use crate::approval::lost_refusals::{is_retracted, refuses};
+use crate::back::{Spot, rules_of};
+use crate::ctx::Ctx;
+use crate::event::UndoneBy;
+use crate::instance::{Instance, OUTCOME_VARIABLES, Transition};
+use crate::key::LocalId;
+
+/// Those who have refused. None if nothing is refused, and empty for a rejected call.
+type Refusers = Option<BTreeSet<String>>;
+
+/// True if nothing that could answer a refusal has changed since a revision. Only what its node guards can, if that
+/// guards anything. If only others guard, the unguarded note of a clerk can't.
+pub(crate) fn is_same_request(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    since: u64,
+) -> bool {
+    let is_guard = choices::is_guard(ctx, node);
+    let is_note = |it: &Changed| {
+        !it.is_by_initiator
+            && by_people::have_set(ctx, &it.name)
+            && calls::has_guards(ctx)
+            && !choices::is_guarded(ctx, &it.name)
+    };
+    rests::changed(ctx.state(), branch, since, 0).iter().all(|it| match is_guard {
+        true => !choices::concerns(ctx, node, &it.name, false),
+        false => is_bookkeeping(ctx, branch, &it.name) || is_note(it),
+    })
+}
+
+/// True if nothing has changed since a revision but the bookkeeping of the file.
+pub(crate) fn is_unchanged(ctx: &Ctx<'_>, since: u64) -> bool {
+    let root = Instance::ROOT_BRANCH;
+    rests::changed(ctx.state(), root, since, 0).iter().all(|it| is_bookkeeping(ctx, root, &it.name))
+}
+
+/// True for a count, a flag or an outcome that the file has set.
+fn is_bookkeeping(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
+    let is_flag = matches!(ctx.state().variable(branch, name), Some(Value::Bool(_)));
+    OUTCOME_VARIABLES.contains(&name)
+        || ((is_flag || ctx.model.builds_on(name) || ctx.model.stands_for_decisions(name))
+            && calls::computed(ctx).contains(name)
+            && !by_people::have_set(ctx, name))
+}
+
+/// True unless the initiator has brought another request since a revision.
+pub(crate) fn outlasts_initiator(ctx: &Ctx<'_>, node: ElementIndex, at: u64) -> bool {
+    at >= earlier_call::with_initiator_at(ctx.state())
+        || is_same_request(ctx, Instance::ROOT_BRANCH, node, at)
+}
+
+/// Who has refused the very request that a branch has at a node, here or in an earlier instance of this call. With
+/// `onReject="line"`, a reject is only a word for the lines of its round.
+pub(crate) fn refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Refusers {
+    if rules_of(ctx, node).on_reject == OnReject::Line {
+        return None;
+    }
+    let (state, mut found) = (ctx.state(), None);
+    for earlier in earlier_call::with_same_request(ctx, node).into_iter().rev() {
+        called::inside(ctx, earlier, |there| refusers_in(ctx, node, there, &mut found));
+    }
+    // Nobody knows the item of a vote that was undone in an earlier one of these runs.
+    let runs = way::runs_around(ctx.model.definition(), state, branch);
+    let first = runs.last().map(|it| state.region(state.branch(*it).region).branches[0]);
+    let began =
+        first.map_or(u64::MAX, |branch| derived::entered_at(state, Spot { branch, index: 0 }));
+    let is_same = |at| {
+        is_same_request(ctx, if at < began { Instance::ROOT_BRANCH } else { branch }, node, at)
+    };
+    follow(ctx, (branch, node), &is_same, &|it| it.revision < began, &mut found);
+    found
+}
+
+/// Those whose refusal lines have led back to a node, unless the initiator has brought another request.
+pub(crate) fn before_line_back(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
+    let is_reworked =
+        |it: &Transition| it.undone.as_ref().is_none_or(|it| it.operation == UndoneBy::Rework);
+    let (counts, mut found) = (|at| outlasts_initiator(ctx, node, at), None);
+    if ctx.state().visits(node) > 1 {
+        follow(ctx, (Instance::ROOT_BRANCH, node), &counts, &is_reworked, &mut found);
+    }
+    found.unwrap_or_default()
+}
+
+/// Goes on with all that was said at a node in another instance of the process.
+pub(crate) fn refusers_in(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    there: &Ctx<'_>,
+    found: &mut Refusers,
+) {
+    if let Some(node) = earlier_call::same_node(ctx, node, there) {
+        follow(there, (Instance::ROOT_BRANCH, node), &|_| true, &|_| true, found);
+    }
+}
+
+/// What a person has said at a node, or the node as a whole.
+enum Say<'s> {
+    Refuses(&'s str),
+    Agrees(&'s str),
+    IsRefused,
+    IsApproved,
+}
+
+/// Goes through the visits of a node that stand, without those for other items than a branch has, and through the votes
+/// that `takes` picks. A refusal lasts until its person or the whole node approves, and that is not undone.
+fn follow(
+    ctx: &Ctx<'_>,
+    (from, node): (LocalId, ElementIndex),
+    is_of_request: &dyn Fn(u64) -> bool,
+    takes: &dyn Fn(&Transition) -> bool,
+    found: &mut Refusers,
+) {
+    let (state, mut says) = (ctx.state(), Vec::new());
+    if found.is_none() && !state.account().has_refusal() && !ctx.model.has_calls() {
+        return;
+    }
+    let votes = state.decisions().iter().filter(|it| it.element == node && !is_retracted(it));
+    says.extend(votes.filter(|it| takes(it)).filter_map(|it| match refuses(it) {
+        true => it.undone.is_some().then_some((it.revision, Say::Refuses(&it.operator))),
+        false => it.undone.is_none().then_some((it.revision, Say::Agrees(&it.operator))),
+    }));
+    let way = state.way().into_iter().filter(|it| !state.is_of_another_item(it.0, from));
+    let visits = way.map(|(branch, index)| Spot { branch, index }.visit(state));
+    for visit in
+        visits.filter(|it| it.element == node && (it.done.is_some() || !it.called.is_empty()))
+    {
+        if interrupted::has_refused(ctx, visit) {
+            let people = visit.decided.iter().filter(|it| refuses(it));
+            says.extend(people.map(|it| (visit.gave, Say::Refuses(&it.operator))));
+            says.push((visit.gave, Say::IsRefused));
+        } else if !state.is_let_go() {
+            says.push((visit.gave, Say::IsApproved));
+        }
+    }
+    if found.is_none() && says.iter().all(|it| matches!(it.1, Say::Agrees(_) | Say::IsApproved)) {
+        return;
+    }
+    says.sort_by_key(|it| it.0);
+    for (_, say) in says.into_iter().filter(|it| is_of_request(it.0)) {
+        match say {
+            Say::Refuses(person) => _ = found.get_or_insert_default().insert(person.to_owned()),
+            Say::Agrees(person) => _ = found.take_if(|it| it.remove(person) && it.is_empty()),
+            Say::IsRefused => _ = found.get_or_insert_default(),
+            Say::IsApproved => *found = None,
+        }
+    }
+}

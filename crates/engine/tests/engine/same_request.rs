@@ -1,0 +1,112 @@
+//! A reject holds for its request, by whichever way that comes back to the node.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const PAY: &str = "job pay pays=true -> e\nend e";
+const DRAFT: &str = "start s -> d\nuser d assignee=ines";
+const HOUR: &str = "wait 3600000";
+
+/// The drawings in which a reject at the task `a` leads back to the draft, each with whether the task lies in a call.
+fn drawings(rules: &str) -> Vec<(Family, bool)> {
+    let task = |more: &str, next: &str| format!("user a {rules} +guarded=amount {more} -> {next}");
+    let line =
+        |condition: &str, mark: &str| format!("xor x -> d [= {condition}] {mark}, pay default");
+    let flat =
+        |task: String, lines: String| (format!("a\n{task}\n{lines}"), IDLE.to_owned(), false);
+    let called = |task: String, behind: String| {
+        (format!("c\nCALL\nflow c -> {behind}"), format!("start s -> a\n{task}\nend e"), true)
+    };
+    let all = [
+        flat(task("+onReject=initiator", "pay"), String::new()),
+        flat(task("", "x"), line("decision = \"reject\"", "")),
+        flat(task("", "x"), line("decision = \"reject\"", "rework")),
+        called(task("+onReject=initiator", "e"), "pay".into()),
+        called(task("", "e"), format!("x\n{}", line("calledOutcomeClass = \"rejected\"", ""))),
+    ];
+    let start = |(middle, inner, is_called): (String, String, bool)| {
+        let mut family = Family::start(&format!("{DRAFT} -> {middle}\n{PAY}"), &inner);
+        family.members[0].may_stop = true;
+        family.caller("complete d user=ines");
+        (family, is_called)
+    };
+    all.map(start).into()
+}
+
+/// Checks that the second round pays only if the amount has changed.
+fn needs_a_new_amount(rules: &str, first: &str, second: &str) {
+    for (change, is_paid) in [("", false), ("$note=x", false), ("$amount=5", true)] {
+        for (number, (mut family, is_called)) in drawings(rules).into_iter().enumerate() {
+            let act = |family: &mut Family, acts| {
+                if is_called { family.child(acts) } else { family.caller(acts) }
+            };
+            act(&mut family, first);
+            family.caller(&format!("complete d user=ines {change}"));
+            act(&mut family, second);
+            assert_eq!(family.state() == "pay", is_paid, "drawing {number}, {change}");
+        }
+    }
+}
+
+#[test]
+fn a_vote_waits_for_the_veto() {
+    needs_a_new_amount(
+        "who=ann,bob,cfo +mode=vote +passAt=2 +veto=cfo",
+        "complete a user=cfo decision=reject",
+        "complete a user=ann; complete a user=bob",
+    );
+}
+
+#[test]
+fn no_deadline_approves() {
+    needs_a_new_amount("who=cfo deadline=PT1H/pass", "complete a user=cfo decision=reject", HOUR);
+}
+
+#[test]
+fn an_added_approver_is_asked_again() {
+    needs_a_new_amount(
+        "who=ann",
+        "add a user=ann who=law at=parallel; complete a user=law decision=reject",
+        "complete a user=ann",
+    );
+}
+
+fn after(process: &str, acts: &str) -> String {
+    let mut family = Family::start(&format!("{DRAFT} -> {process}\n{PAY}"), IDLE);
+    family.members[0].may_stop = true;
+    family.caller(acts);
+    family.state()
+}
+
+#[test]
+fn another_answer_of_a_worker_spares_no_guard() {
+    let process = "w\njob w -> x\nxor x -> a [= risky], pay default\nuser a who=cfo +guarded=amount +onReject=initiator -> pay";
+    let acts = "complete d user=ines; complete-job w $risky=true; complete a user=cfo decision=reject; \
+                complete d user=ines; complete-job w $risky=false";
+    says(&after(process, acts), "has refused");
+}
+
+#[test]
+fn a_refused_amount_is_paid_only_if_another_guard_approves_it() {
+    let acts = "complete d user=ines; complete a user=cfo decision=reject; complete d user=ines $urgent=true";
+    let process = |other: &str| {
+        format!(
+            "x\nxor x -> {other} [= urgent = true], a default\nuser a who=cfo +guarded=amount +onReject=initiator -> pay"
+        )
+    };
+    says(&after(&process("pay"), acts), "has refused");
+    let with_deputy = process("b") + "\nuser b who=ceo +guarded=amount -> pay";
+    assert_eq!(after(&with_deputy, &format!("{acts}; complete b user=ceo")), "pay");
+}
+
+#[test]
+fn no_deadline_approves_the_run_of_whoever_has_refused() {
+    let process = r#"a
+        <userTask id="a"><extensionElements><quorate:approval guarded="amount" onReject="initiator"><quorate:participant users="= it"/></quorate:approval><quorate:return outOfParallel="true"/><quorate:deadline after="PT1H" action="pass"/></extensionElements><multiInstanceLoopCharacteristics isSequential="true" quorate:collection='= ["ann", "cfo"]' quorate:elementVariable="it"/></userTask>
+        flow a -> pay"#;
+    let round = "complete d user=ines; complete a user=ann";
+    let acts = format!("{round}; complete a user=cfo decision=reject; {round}; {HOUR}");
+    assert_eq!(after(process, &acts), "a");
+    assert_eq!(after(process, &format!("{acts}; complete a user=cfo")), "pay");
+}
