@@ -280,12 +280,15 @@ pub(crate) fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     }
 }
 
-/// True for a guard, or a task that the file marks as one at which people approve, if a payment can follow.
-fn approves_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+/// True for a guard, or a task that the file marks as one at which people approve.
+pub(super) fn is_approver(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let it = ctx.element(element);
-    let is_marked =
-        matches!(it.kind, ElementKind::UserTask(_)) && !way::is_unmarked(it) && !way::pays(it);
-    (is_marked || is_guard(ctx, element)) && calls::has_payment_behind(ctx, element)
+    is_guard(ctx, element)
+        || (matches!(it.kind, ElementKind::UserTask(_)) && !way::is_unmarked(it) && !way::pays(it))
+}
+
+fn approves_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    is_approver(ctx, element) && calls::has_payment_behind(ctx, element)
 }
 
 /// The guards, and the approvers before a payment, to which lines lead with other values, and that the flow has left

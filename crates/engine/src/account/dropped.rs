@@ -155,22 +155,28 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     found
 }
 
-/// True if the initiator has changed nothing since a refusal. What a guard has refused is not paid either, whatever else
-/// she has changed, unless another guard takes its place.
+/// True for the refusal of a guard, or one before a payment, if the initiator has changed nothing since. What a guard has
+/// refused is not paid either, whatever else she has changed, unless another guard approves, or somebody in its place.
 fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
-    let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
-    let has_other_guard = || {
+    let (state, root, definition) = (ctx.state(), Instance::ROOT_BRANCH, ctx.model.definition());
+    let stands_in = |it: ElementIndex| {
+        choices::is_guard(ctx, it)
+            || (choices::is_approver(ctx, it)
+                && !can_reach(definition, [Point::Out(it)], None).contains(&Point::In(node)))
+    };
+    let has_other = || {
         let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
         let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
-        let is_guard = |it| choices::is_guard(ctx, it);
         visits.any(|it| {
-            it.gave > refused_at && is_guard(it.element) && interrupted::has_approved(ctx, it)
-        }) || still_to_come(ctx.model.definition(), &places).into_iter().any(is_guard)
+            it.gave > refused_at && stands_in(it.element) && interrupted::has_approved(ctx, it)
+        }) || still_to_come(definition, &places).into_iter().any(stands_in)
     };
-    let is_same = objections::is_same_request(ctx, root, node, refused_at);
-    is_same
-        && (!rests::changed(state, root, refused_at, 0).iter().any(|it| it.is_by_initiator)
-            || (guards(ctx, node) && calls::has_payment_behind(ctx, node) && !has_other_guard()))
+    let (is_guard, is_paid) = (guards(ctx, node), calls::has_payment_behind(ctx, node));
+    objections::is_same_request(ctx, root, node, refused_at)
+        && match rests::changed(state, root, refused_at, 0).iter().any(|it| it.is_by_initiator) {
+            true => is_guard && is_paid && !has_other(),
+            false => is_guard || is_paid,
+        }
 }
 
 /// The calls that were undone since the last new submit, with a refusal as the last word of a node in them.
@@ -321,7 +327,22 @@ fn loose_changes(ctx: &Ctx<'_>, node: ElementIndex, say: Say) -> BTreeSet<Arc<st
     let written = BTreeSet::from_iter(written);
     let since = |at| rests::changed(state, Instance::ROOT_BRANCH, at, 0);
     let changed = since(opened).into_iter().chain(since(say.undone_at));
-    changed.filter(|it| !it.is_by_submit && written.contains(&it.name)).map(|it| it.name).collect()
+    let changed = changed.filter(|it| !it.is_by_submit && written.contains(&it.name));
+    changed.map(|it| it.name).filter(|it| !has_lowered_result(ctx, node, it, opened)).collect()
+}
+
+/// True for a number that goes into what a node guards, if all of that is lower than when the node opened, and it has
+/// never objected. The lines may then leave it out, as for a lower guarded value.
+fn has_lowered_result(ctx: &Ctx<'_>, node: ElementIndex, name: &str, opened: u64) -> bool {
+    let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
+    let is_lower = |it: &rests::Changed| matches!((state.variable(root, &it.name), it.old()), (Some(Value::Number(now)), Some(Value::Number(then))) if now < then);
+    let changed = rests::changed(state, root, opened, 0);
+    let mut counting = changed
+        .iter()
+        .filter(|it| *it.name == *name || choices::concerns(ctx, node, &it.name, false));
+    waivers::is_at_stake(ctx, node, name)
+        && !state.has_had_objection(node)
+        && counting.all(is_lower)
 }
 
 /// The same for the instances that this one replaces, with the changes that people have made in a caller.
@@ -379,8 +400,7 @@ fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
 }
 
 /// True for a variable that nobody guards and the file does not compute, if it chooses at or before a node in
-/// another way than through a guarded field, or a result that the node guards and has never objected to. A number
-/// that goes into such a result counts as guarded.
+/// another way than through a guarded field, or a result that the node guards and has never objected to.
 fn may_turn(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let definition = ctx.model.definition();
     let is_guarded_field = |it: &String| {
@@ -388,18 +408,12 @@ fn may_turn(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
             && choices::is_guarded(ctx, it))
             || (choices::concerns(ctx, node, it, false) && !ctx.state().has_had_objection(node))
     };
-    let is_figure_of_result = || {
-        matches!(ctx.state().variable(Instance::ROOT_BRANCH, name), Some(Value::Number(_)))
-            && waivers::is_at_stake(ctx, node, name)
-            && !ctx.state().has_had_objection(node)
-    };
     let made = ctx.model.made_of(name).into_iter().filter(|it| !is_guarded_field(it));
     let choosers = made.flat_map(|it| ctx.model.choosing_by(&it));
     // A script chooses only by way of its result.
     let choosers = choosers.filter(|it| !rests::is_script(&ctx.element(*it).kind));
     definition.elements.iter().flat_map(model::results).all(|it| it != name)
         && !choices::is_guarded(ctx, name)
-        && !is_figure_of_result()
         && can_reach(definition, choosers.map(Point::In), None).contains(&Point::In(node))
 }
 

@@ -68,13 +68,24 @@ fn the_old_total_of_a_worker_leaves_out_no_guard_of_it() {
 fn a_star_guards_the_figures_that_others_have_entered_but_not_their_comments() {
     let process = "start s -> q\nuser q who=buyer -> m\nuser m who=max +guarded=* -> c\nuser c who=cfo +guarded=* -> k
         user k who=clerk -> pay";
-    let acts = "complete q user=buyer $price=2000 $note=a; complete m user=max $note=b; \
-                complete c user=cfo $note=c $bonus=5";
+    let acts = "complete q user=buyer $price=2000 $note=a; complete m user=max $note=b $score=1; \
+                complete c user=cfo $note=c $score=2 $bonus=5";
     for (change, wanted) in
         [("$price=90000", "m"), ("$price=many", "m"), ("$bonus=50", "c"), ("$note=d", "pay")]
     {
         assert_eq!(after(process, &format!("{acts}; complete k user=clerk {change}")), wanted);
     }
+}
+
+#[test]
+fn a_lower_discount_spares_no_guard_of_the_total() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> k\n{}\nxor x -> b [= discount > 0], c default
+        user b who=bob +guarded=total -> c\nuser c who=carl -> pay",
+        script("k", "total", "amount - discount", "x")
+    );
+    let acts = "complete d user=ines $discount=90; complete b user=bob; complete c user=carl $discount=0; complete c user=carl";
+    says(&after(&process, acts), "only a change of discount");
 }
 
 #[test]

@@ -88,7 +88,7 @@ fn another_answer_of_a_worker_spares_no_guard() {
 }
 
 #[test]
-fn a_refused_amount_is_paid_only_if_another_guard_approves_it() {
+fn a_refused_amount_is_paid_only_if_somebody_approves_instead() {
     let acts = "complete d user=ines; complete a user=cfo decision=reject; complete d user=ines $urgent=true";
     let process = |other: &str| {
         format!(
@@ -96,7 +96,7 @@ fn a_refused_amount_is_paid_only_if_another_guard_approves_it() {
         )
     };
     says(&after(&process("pay"), acts), "has refused");
-    let with_deputy = process("b") + "\nuser b who=ceo +guarded=amount -> pay";
+    let with_deputy = process("b") + "\nuser b who=ceo -> pay";
     assert_eq!(after(&with_deputy, &format!("{acts}; complete b user=ceo")), "pay");
 }
 

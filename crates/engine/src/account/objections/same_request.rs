@@ -7,7 +7,7 @@ use bpmn::{ElementIndex, OnReject};
 use expr::Value;
 
 use crate::account::rests::{self, Changed};
-use crate::account::{by_people, called, calls, choices, derived, interrupted, way};
+use crate::account::{by_people, called, calls, choices, derived, interrupted, locals, way};
 use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::{Spot, rules_of};
@@ -35,9 +35,16 @@ pub(crate) fn is_same_request(
             && !choices::is_guarded(ctx, &it.name)
     };
     rests::changed(ctx.state(), branch, since, 0).iter().all(|it| match is_guard {
-        true => !choices::concerns(ctx, node, &it.name, false),
+        true => !choices::concerns(ctx, node, &it.name, false) && !names_item(ctx, node, &it.name),
         false => is_bookkeeping(ctx, branch, &it.name) || is_note(it),
     })
+}
+
+/// True for a variable that says what is paid, or from which an activity around a node takes what that guards.
+fn names_item(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let mut paid = choices::all(ctx).flat_map(|it| &ctx.element(it).extras().pays_for);
+    paid.any(|it| it.split('.').next() == Some(name))
+        || ctx.model.around(node).skip(1).any(|it| locals::feeds_guard(ctx, it, name))
 }
 
 /// True if nothing has changed since a revision but the bookkeeping of the file.
@@ -88,7 +95,7 @@ pub(crate) fn before_line_back(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<St
     let is_reworked =
         |it: &Transition| it.undone.as_ref().is_none_or(|it| it.operation == UndoneBy::Rework);
     let (counts, mut found) = (|at| outlasts_initiator(ctx, node, at), None);
-    if ctx.state().visits(node) > 1 {
+    if ctx.state().visits(node) > 1 && rules_of(ctx, node).on_reject != OnReject::Line {
         follow(ctx, (Instance::ROOT_BRANCH, node), &counts, &is_reworked, &mut found);
     }
     found.unwrap_or_default()
@@ -137,7 +144,9 @@ fn follow(
     for visit in
         visits.filter(|it| it.element == node && (it.done.is_some() || !it.called.is_empty()))
     {
-        if interrupted::has_refused(ctx, visit) {
+        if interrupted::has_refused(ctx, visit)
+            || visit.done.iter().any(|it| it.decision.as_deref().is_some_and(crate::is_refusal))
+        {
             let people = visit.decided.iter().filter(|it| refuses(it));
             says.extend(people.map(|it| (visit.gave, Say::Refuses(&it.operator))));
             says.push((visit.gave, Say::IsRefused));

@@ -10,7 +10,7 @@ use crate::account::words::EVERY;
 use crate::account::{Point, by_people, called, can_reach, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
-use crate::instance::{Holder, Instance, Transition, Visit};
+use crate::instance::{Change, Holder, Instance, Transition, Visit};
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
 
@@ -51,14 +51,24 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
         || locals::is_guarded_as_local(ctx, node, name)
 }
 
-/// True if a person has first entered a figure before a node opened or was decided, as a buyer does with a price.
+/// True if a person has first entered a figure before a node opened or was decided, as a buyer does with a price. A
+/// score is none: guards write it first and last, and no expression chooses by it.
 fn is_prepared(ctx: &Ctx<'_>, node: ElementIndex, name: &str, until: u64) -> bool {
-    let mut changes = ctx.state().account().changes_at(0);
-    let first = changes.find(|it| it.1.before.iter().any(|it| &*it.0 == name));
-    first.filter(|_| is_figure(ctx, name)).is_some_and(|(at, change)| {
+    let writes = || {
+        ctx.state().account().changes_at(0).filter(|it| it.1.before.iter().any(|it| &*it.0 == name))
+    };
+    let is_of_guard = |(_, change): (u64, &Change)| {
+        let task = change.writer.as_ref().and_then(|it| by_people::written_at(ctx, it));
+        task.is_some_and(|it| !rules_of(ctx, it).guarded.is_empty())
+    };
+    writes().next().filter(|_| is_figure(ctx, name)).is_some_and(|(at, change)| {
         let vote = change.writer.as_ref().map_or(at, |it| it.vote);
         let has_seen = |it: &Transition| it.element == node && it.revision >= vote;
+        let is_score = is_of_guard((at, change))
+            && writes().last().is_some_and(is_of_guard)
+            && ctx.model.made_of(name).iter().all(|it| ctx.model.choosing_by(it).is_empty());
         by_people::is_theirs(ctx, change, name)
+            && !is_score
             && (at < until || ctx.state().decisions().iter().any(has_seen))
     })
 }
