@@ -155,14 +155,23 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     found
 }
 
-/// True for the refusal of a guard, or one before a payment, if the initiator has changed nothing since. What a guard has
-/// refused is not paid either, whatever else she has changed, unless another guard approves, or somebody in its place.
+/// True for the refusal of a guard, or one before a payment, if the initiator has changed nothing since, and nobody
+/// approves on another way instead. What a guard has refused is not paid either, whatever else she has changed, unless
+/// another guard or a later approver agrees.
 fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
     let (state, root, definition) = (ctx.state(), Instance::ROOT_BRANCH, ctx.model.definition());
+    let has_changed =
+        rests::changed(state, root, refused_at, 0).iter().any(|it| it.is_by_initiator);
+    let leads = |from, to| can_reach(definition, [Point::Out(from)], None).contains(&Point::In(to));
+    let was_asked_too =
+        |it| state.decisions().iter().any(|vote| vote.element == it && vote.revision < refused_at);
     let stands_in = |it: ElementIndex| {
-        choices::is_guard(ctx, it)
+        (has_changed && choices::is_guard(ctx, it))
             || (choices::is_approver(ctx, it)
-                && !can_reach(definition, [Point::Out(it)], None).contains(&Point::In(node)))
+                && it != node
+                && !leads(it, node)
+                && (has_changed || !leads(node, it))
+                && !was_asked_too(it))
     };
     let has_other = || {
         let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
@@ -172,11 +181,9 @@ fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
         }) || still_to_come(definition, &places).into_iter().any(stands_in)
     };
     let (is_guard, is_paid) = (guards(ctx, node), calls::has_payment_behind(ctx, node));
-    objections::is_same_request(ctx, root, node, refused_at)
-        && match rests::changed(state, root, refused_at, 0).iter().any(|it| it.is_by_initiator) {
-            true => is_guard && is_paid && !has_other(),
-            false => is_guard || is_paid,
-        }
+    (if has_changed { is_guard && is_paid } else { is_guard || is_paid })
+        && objections::is_same_request(ctx, root, node, refused_at)
+        && !has_other()
 }
 
 /// The calls that were undone since the last new submit, with a refusal as the last word of a node in them.

@@ -344,6 +344,11 @@ pub(crate) fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transi
     })
 }
 
+/// True if somebody has paid with the vote in a work item.
+pub(crate) fn has_paid_in(ctx: &Ctx<'_>, item: LocalId) -> bool {
+    of_people(ctx).any(|it| it.task == item && it.undone.is_none())
+}
+
 /// True if the lines lead from a task that pays back to it for a word, and not for a plain yes.
 fn leads_back(ctx: &Ctx<'_>, task: ElementIndex, word: &str) -> bool {
     let definition = ctx.model.definition();

@@ -6,6 +6,7 @@ use bpmn::Approval;
 
 use super::RefusedNode;
 use super::target::targets;
+use crate::account::paid_before;
 use crate::approval;
 use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
@@ -78,6 +79,9 @@ pub(super) fn step_back(
     let rules = approval::rules_of(ctx.model, activity);
     let task = ctx.state().task(id).ok_or(Rejection::TaskNotOpen(item))?;
     let (to, by) = before(rules, task, item).map_err(|why| refused(ctx, branch, rules, why))?;
+    if paid_before::has_paid_in(ctx, to) {
+        return Err(refused(ctx, branch, rules, "the vote before counts as a payment"));
+    }
     check_active(ctx, by)?;
     check_variables(ctx, Place::Seen(branch), variables)?;
     let decision = match &task.items[&to].state {

@@ -11,6 +11,7 @@ use bpmn::{Approval, ElementIndex, ElementKind};
 use super::return_task::{open_for_initiator, rules_of};
 use super::target::Spot;
 use super::{later_work, leave, reopen_around, set_aside, straight_back, take_back_results, undo};
+use crate::account::paid_before;
 use crate::approval;
 use crate::command::{Operator, TaskRef};
 use crate::ctx::{Ctx, Move};
@@ -115,6 +116,11 @@ fn reopen_vote(
     let activity = ctx.state().activity(task).expect("the task is open");
     let rules = approval::rules_of(ctx.model, activity);
     check_retractable(rules)?;
+    if paid_before::has_paid_in(ctx, item) {
+        return Err(Rejection::RetractNotPossible {
+            reason: "this vote counts as a payment".to_owned(),
+        });
+    }
     let open = ctx.state().task(task).expect("the activity is a task");
     let own = match &open.items[&item].state {
         ItemState::Decided { revision, .. } => *revision,

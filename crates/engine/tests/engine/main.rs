@@ -20,6 +20,7 @@ mod paid_once;
 mod failed_refunds;
 mod invoice_lines;
 mod mixed_results;
+mod paid_once_more;
 mod same_request;
 mod silence;
 mod listened_copies;

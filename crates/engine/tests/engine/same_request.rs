@@ -110,3 +110,22 @@ fn no_deadline_approves_the_run_of_whoever_has_refused() {
     assert_eq!(after(process, &acts), "a");
     assert_eq!(after(process, &format!("{acts}; complete a user=cfo")), "pay");
 }
+
+#[test]
+fn whoever_a_deputy_stood_in_for_can_approve_the_same_request() {
+    let process = "a\nuser a who=cfo +guarded=amount -> pay\nboundary t on=a duration=PT1H -> b
+        user b who=dep +guarded=amount +onReject=initiator -> pay";
+    let acts = format!(
+        "complete d user=ines; {HOUR}; complete b user=dep decision=reject; complete d user=ines; complete a user=cfo"
+    );
+    assert_eq!(after(process, &acts), "pay");
+}
+
+#[test]
+fn a_job_that_was_done_again_for_the_new_amount_stops_nothing() {
+    let process = "j\njob j -> a\nboundary b on=j error=E -> u\nuser u who=ops -> j\nuser a who=cfo +guarded=amount -> x
+        xor x -> d [= decision = \"reject\"], pay default";
+    let acts = "complete d user=ines; complete-job j; complete a user=cfo decision=reject; \
+                complete d user=ines $amount=90; complete-job j; complete a user=cfo";
+    assert_eq!(after(process, acts), "pay");
+}

@@ -40,12 +40,13 @@ impl Walk<'_, '_> {
         let Some(cause) = seen.cause(differing.chain(seen.sources())) else {
             return answered.map(|name| (name.clone(), None)).collect();
         };
-        if !matches!(source.kind, ElementKind::UserTask(_)) {
+        let is_done_again = has_later_visit(ctx, step.visit);
+        if !matches!(source.kind, ElementKind::UserTask(_)) && !is_done_again {
             self.judge_thrown(step, &cause, false);
         }
         let mut made = self.may_have_set(step, &cause);
         let mut anew = BTreeSet::new();
-        if has_later_visit(ctx, step.visit) {
+        if is_done_again {
             made.clear();
             let later = step.visit.number + 1..=ctx.state().visits(element);
             let later = later.filter_map(|it| ctx.state().effects().get((element, it)));

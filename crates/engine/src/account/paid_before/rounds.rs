@@ -212,7 +212,7 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
             || to.is_some_and(|to| state.branches_around(to).any(|own| own == it.branch));
         element.extras().repeat.is_none() && repeated.contains(&site(ctx, *it)) && is_around()
     });
-    let hosts = Vec::from_iter(own.iter().filter_map(|it| host(ctx, it.visit(state).element)));
+    let events = Vec::from_iter(own.iter().map(|it| it.visit(state).element));
     let is_own =
         |it: &Spot| Some(it.branch) == to && it.index + 1 == state.branch(it.branch).path.len();
     let found = way.into_iter().flat_map(|spot| {
@@ -224,7 +224,7 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
             it.is_beside = to.is_some_and(|to| way::are_apart(definition, state, to, spot.branch));
             it.is_before_round = is_before_round;
             it.is_before_event =
-                ctx.model.around(spot.visit(state).element).any(|it| hosts.contains(&it));
+                events.iter().any(|it| happens_to(ctx, *it, spot.visit(state).element));
             it.gave = spot.visit(state).gave;
         }
         made
@@ -232,11 +232,16 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
     found.collect()
 }
 
-/// For a boundary event, the activity that it happens to.
-fn host(ctx: &Ctx<'_>, event: ElementIndex) -> Option<ElementIndex> {
-    match ctx.element(event).kind {
-        ElementKind::BoundaryEvent { host, .. } => Some(host),
-        _ => None,
+/// True for a boundary event of a step or of an activity around it, and for an event sub-process that replaces its flow.
+fn happens_to(ctx: &Ctx<'_>, event: ElementIndex, step: ElementIndex) -> bool {
+    let (source, is_around) = (ctx.element(event), |at| ctx.model.around(step).any(|it| it == at));
+    match source.kind {
+        ElementKind::BoundaryEvent { host, .. } => is_around(host),
+        _ => {
+            ctx.model.start_of_event_sub_process(event).is_some_and(|it| ctx.model.is_main(it))
+                && source.parent.is_none_or(is_around)
+                && !is_around(event)
+        }
     }
 }
 

@@ -1,0 +1,34 @@
+//! No event and no step back within a task leads to a second payment.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+use crate::owed_people::says;
+use crate::setbacks::PAID;
+
+fn start(process: &str) -> Family {
+    let mut family = Family::start(
+        &format!("start s -> a\nuser a who=ann -> pay\n{process}\nend e outcome=paid"),
+        IDLE,
+    );
+    family.members[0].may_stop = true;
+    family.caller("complete a user=ann");
+    family
+}
+
+#[test]
+fn an_event_sub_process_does_not_pay_what_its_flow_has_paid() {
+    let mut family = start(
+        "job pay pays=true -> u\nuser u who=bob -> e
+        sub late event {\nstart t duration=PT1H -> hand\nuser hand who=tom pays=true -> le\nend le outcome=paid\n}",
+    );
+    family.caller("complete-job pay; wait 3600000");
+    says(&family.state(), PAID);
+}
+
+#[test]
+fn the_vote_of_one_of_two_cashiers_does_not_open_again() {
+    let mut family = start("user pay who=tom,tim +mode=all +order=sequential pays=true -> e");
+    family.caller("complete pay user=tom");
+    says(&family.caller("retract pay user=tom"), "RETRACT_NOT_POSSIBLE");
+    says(&family.caller("return pay user=tim to=signer"), "RETURN_TARGET_NOT_ALLOWED");
+}
