@@ -150,7 +150,8 @@ fn is_of_one_of(item: &WorkItem, people: &BTreeSet<String>) -> bool {
     [item.person(), item.meant_for()].into_iter().flatten().any(|it| people.contains(it))
 }
 
-/// True if a vote can't pass yet: somebody has not answered whose lost reject or word would outweigh its approvals.
+/// True if a vote can't pass yet: somebody has not answered whose lost reject or word would outweigh its approvals, or
+/// who has a veto over a request that was refused.
 pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let Some((task, rules)) = super::decide::task_and_rules(ctx, id) else { return false };
     let has_lost = |silent: Vec<&WorkItem>, counts: Objection| {
@@ -160,14 +161,14 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let part = vote::counting_part(rules, task);
     let deciding = task.units.iter().filter(|it| it.part == part).flat_map(|it| &it.items);
     let silent = deciding.map(|it| task.items[it].as_ref()).filter(|it| it.is_pending());
-    let has_refused = |item: &WorkItem| {
+    // A veto belongs to its place, and nobody knows who had that when the objection was made.
+    let is_contested = || {
         let open = &ctx.state().activities()[&id];
-        let mut people = objections::refusers(ctx, open.branch, open.element).unwrap_or_default();
-        people.extend(objections::unanswered_people(ctx, open.element));
-        is_of_one_of(item, &people)
+        !objectors(ctx, id, objects).is_empty()
+            || objections::refusers(ctx, open.branch, open.element).is_some()
+            || !objections::unanswered_people(ctx, open.element).is_empty()
     };
-    has_lost(vote::silent_vetoes(rules, task).collect(), objects)
-        || vote::silent_vetoes(rules, task).any(has_refused)
+    (vote::silent_vetoes(rules, task).next().is_some() && is_contested())
         || has_lost(silent.collect(), holds_back)
         || (matches!(rules.mode, Mode::Vote { .. })
             && !objecting(ctx, id).is_empty()

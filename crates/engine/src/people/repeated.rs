@@ -11,6 +11,7 @@ use super::{Desk, UnitSpec, said_since};
 use crate::account::paid_before::rounds;
 use crate::account::words::EVERY;
 use crate::account::{calls, choices, objections, rests};
+use crate::approval::lost_refusals::objects;
 use crate::approval::vote::has_veto;
 use crate::back::rules_of;
 use crate::command::Variables;
@@ -31,6 +32,7 @@ pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec
         || desk.ctx.element(desk.element).extras().pays == Some(true)
         || objections::needs_person(desk.ctx, desk.branch, desk.element)
         || !objections::before_line_back(desk.ctx, desk.element).is_empty()
+        || (rules.mode != Mode::All && was_sent_back(desk, units))
     {
         return;
     }
@@ -43,6 +45,22 @@ pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec
             return;
         }
     }
+}
+
+/// True if one of these people has objected since their task last opened. The approval of a colleague would pass it
+/// without them.
+fn was_sent_back(desk: &Desk<'_, '_>, units: &[UnitSpec]) -> bool {
+    let state = desk.ctx.state();
+    let Some(opening) = state.account().opening(desk.element) else { return false };
+    let mut said = state
+        .decisions()
+        .iter()
+        .filter(|it| it.element == desk.element && it.revision > opening.at);
+    said.any(|it| objects(desk.ctx, desk.element, it))
+        || units
+            .iter()
+            .filter_map(UnitSpec::person)
+            .any(|it| objections::has_objected(desk.ctx, it, opening.at))
 }
 
 /// True if a unit could stop a sequential task that the approvals behind it could pass.

@@ -59,6 +59,19 @@ fn a_vote_waits_for_the_veto() {
 }
 
 #[test]
+fn a_veto_stays_with_its_place() {
+    let rules = "who=ann,bob,cfo +mode=vote +passAt=2 +veto=cfo";
+    let (both, transfer) =
+        ("complete a user=ann; complete a user=bob", "transfer a user=cfo to=sam");
+    needs_a_new_amount(rules, &format!("{transfer}; complete a user=sam decision=reject"), both);
+    needs_a_new_amount(
+        rules,
+        "complete a user=cfo decision=reject",
+        &format!("{transfer}; {both}"),
+    );
+}
+
+#[test]
 fn no_deadline_approves() {
     needs_a_new_amount("who=cfo deadline=PT1H/pass", "complete a user=cfo decision=reject", HOUR);
 }
@@ -128,4 +141,16 @@ fn a_job_that_was_done_again_for_the_new_amount_stops_nothing() {
     let acts = "complete d user=ines; complete-job j; complete a user=cfo decision=reject; \
                 complete d user=ines $amount=90; complete-job j; complete a user=cfo";
     assert_eq!(after(process, acts), "pay");
+}
+
+#[test]
+fn the_earlier_approval_of_a_colleague_passes_no_task_that_has_sent_the_request_back() {
+    let process = "a\nuser a who=max,mia -> b\nuser b who=max,cfo +dedupe=all +words=rework -> x
+        xor x -> d [= decision = \"rework\"], pay default";
+    for back in ["return b user=cfo to=d", "complete b user=cfo decision=rework"] {
+        let acts = format!(
+            "complete d user=ines; complete a user=mia; {back}; complete d user=ines; complete a user=max"
+        );
+        assert_eq!(after(process, &acts), "b", "{back}");
+    }
 }
