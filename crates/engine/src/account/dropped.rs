@@ -173,14 +173,16 @@ fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
                 && (has_changed || !leads(node, it))
                 && !was_asked_too(it))
     };
+    let (is_guard, is_paid) = (guards(ctx, node), calls::has_payment_behind(ctx, node));
     let has_other = || {
         let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
         let places = Vec::from_iter(tokens(state).into_iter().map(|it| it.1));
         visits.any(|it| {
             it.gave > refused_at && stands_in(it.element) && interrupted::has_approved(ctx, it)
-        }) || still_to_come(definition, &places).into_iter().any(stands_in)
+        }) || still_to_come(definition, &places)
+            .into_iter()
+            .any(|it| stands_in(it) && (!is_paid || calls::has_payment_behind(ctx, it)))
     };
-    let (is_guard, is_paid) = (guards(ctx, node), calls::has_payment_behind(ctx, node));
     (if has_changed { is_guard && is_paid } else { is_guard || is_paid })
         && objections::is_same_request(ctx, root, node, refused_at)
         && !has_other()

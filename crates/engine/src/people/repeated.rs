@@ -32,7 +32,7 @@ pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec
         || desk.ctx.element(desk.element).extras().pays == Some(true)
         || objections::needs_person(desk.ctx, desk.branch, desk.element)
         || !objections::before_line_back(desk.ctx, desk.element).is_empty()
-        || (rules.mode != Mode::All && was_sent_back(desk, units))
+        || (rules.mode != Mode::All && units.len() > 1 && was_sent_back(desk, units))
     {
         return;
     }

@@ -84,3 +84,17 @@ fn a_called_process_refunds_unless_its_job_fails() {
 fn a_skipped_task_refunds_nothing() {
     pays_again(returned("user refund who=tom undoes +autoSkip==true", IDLE), false);
 }
+
+#[test]
+fn a_called_refund_that_somebody_refuses_is_none() {
+    let handler =
+        "<callActivity id=\"refund\" isForCompensation=\"true\" calledElement=\"child\"/>";
+    let called =
+        "start s -> r\nuser r who=tom -> x\nxor x -> e [= decision = \"reject\"], back default
+        job back -> e\nend e";
+    for (acts, is_refunded) in [("; complete-job back", true), (" decision=reject", false)] {
+        let mut family = returned(handler, called);
+        family.child(&format!("complete r user=tom{acts}"));
+        pays_again(family, is_refunded);
+    }
+}

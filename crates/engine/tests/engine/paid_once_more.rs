@@ -32,3 +32,18 @@ fn the_vote_of_one_of_two_cashiers_does_not_open_again() {
     says(&family.caller("retract pay user=tom"), "RETRACT_NOT_POSSIBLE");
     says(&family.caller("return pay user=tim to=signer"), "RETURN_TARGET_NOT_ALLOWED");
 }
+
+#[test]
+fn of_two_open_calls_only_one_pays_whichever_is_quicker() {
+    for (first, second) in [(1, 2), (2, 1)] {
+        let mut family = Family::start(
+            "start s -> a\nuser a who=cfo -> c\nboundary t on=a duration=PT1H keep -> b\nuser b who=boss -> c
+            CALL\nflow c -> e\nend e",
+            "start s -> u\nuser u who=tom -> p\njob p pays=true -> e\nend e",
+        );
+        family.caller("wait 3600000; complete b user=boss; complete a user=cfo");
+        family.members[second].may_stop = true;
+        says(&family.run(first, "complete u user=tom"), "offer jobs p");
+        says(&family.run(second, "complete u user=tom"), PAID);
+    }
+}

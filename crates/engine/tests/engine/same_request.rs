@@ -109,6 +109,8 @@ fn a_refused_amount_is_paid_only_if_somebody_approves_instead() {
         )
     };
     says(&after(&process("pay"), acts), "has refused");
+    let with_audit = process("p") + "\njob p pays=true -> z\nuser z who=zed -> e";
+    says(&after(&with_audit, acts), "has refused");
     let with_deputy = process("b") + "\nuser b who=ceo -> pay";
     assert_eq!(after(&with_deputy, &format!("{acts}; complete b user=ceo")), "pay");
 }

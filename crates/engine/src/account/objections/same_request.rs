@@ -40,11 +40,9 @@ pub(crate) fn is_same_request(
     })
 }
 
-/// True for a variable that says what is paid, or from which an activity around a node takes what that guards.
+/// True for a variable from which an activity around a node takes what that guards.
 fn names_item(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
-    let mut paid = choices::all(ctx).flat_map(|it| &ctx.element(it).extras().pays_for);
-    paid.any(|it| it.split('.').next() == Some(name))
-        || ctx.model.around(node).skip(1).any(|it| locals::feeds_guard(ctx, it, name))
+    ctx.model.around(node).skip(1).any(|it| locals::feeds_guard(ctx, it, name))
 }
 
 /// True if nothing has changed since a revision but the bookkeeping of the file.

@@ -220,7 +220,8 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
         for it in &mut made {
             let item = way::outwards(state, spot).flat_map(|it| kept_item(it.visit(state)));
             it.item.extend(item.map(|it| (it.0.to_owned(), it.1.clone())));
-            it.is_behind_round |= has_come_round(ctx, spot, &newest);
+            it.is_behind_round |= has_come_round(ctx, spot, &newest)
+                || to.is_some_and(|to| has_overtaken(ctx, spot, to));
             it.is_beside = to.is_some_and(|to| way::are_apart(definition, state, to, spot.branch));
             it.is_before_round = is_before_round;
             it.is_before_event =
@@ -265,6 +266,17 @@ fn has_come_round(ctx: &Ctx<'_>, paid: Spot, newest: &BTreeMap<Site, u32>) -> bo
     }
     let from = |at: usize| backwards.get(at).map(|it| visits[&site(ctx, *it)]);
     std::iter::successors(from(0), |it| from(it.1 + 1)).any(|it| is_older(it.0))
+}
+
+/// True if the token of a visit has come to an activity after a branch that is still in it.
+fn has_overtaken(ctx: &Ctx<'_>, paid: Spot, branch: LocalId) -> bool {
+    let state = ctx.state();
+    let last = state.branch(branch).path.len().checked_sub(1).map(|index| Spot { branch, index });
+    last.into_iter().flat_map(|it| way::outwards(state, it)).any(|own| {
+        way::outwards(state, paid).any(|it| {
+            site(ctx, it) == site(ctx, own) && it.visit(state).number > own.visit(state).number
+        })
+    })
 }
 
 /// The payments in the instances that a visit has called, or else its own.
