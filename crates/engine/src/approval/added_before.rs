@@ -60,8 +60,7 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
                 || it.is_retracted
                 || is_done_again(ctx, node)
                 || is_same_round()
-                || (it.approved_at.is_none()
-                    && was_to_come_straight_back(ctx, branch, node, it.until))
+                || was_to_come_straight_back(ctx, branch, node, it.until)
                 || has_refused())
     };
     let own = state.added_at((branch, node)).filter(stays).map(|it| it.1.clone());
@@ -75,17 +74,20 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     whole.any(|it| ctx.state().account().asked_again().any(|again| again == it))
 }
 
-/// True if a return from a node has promised that since a revision, although the way was then walked again.
-fn was_to_come_straight_back(
+/// True if a return from a node or from behind it has promised that since a revision, although the way was then walked
+/// again.
+pub(super) fn was_to_come_straight_back(
     ctx: &Ctx<'_>,
     branch: LocalId,
     node: ElementIndex,
     since: u64,
 ) -> bool {
-    ctx.state().branch(branch).path.iter().filter(|it| it.gave >= since).any(|visit| {
-        let last = visit.straight_back.as_ref().and_then(|it| it.between.last());
-        last.is_some_and(|it| it.element == node)
-    })
+    let state = ctx.state();
+    let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let plans = way.filter(|it| it.gave >= since).filter_map(|it| it.straight_back.as_ref());
+    plans
+        .flat_map(|it| &it.between)
+        .any(|visit| ctx.model.around(node).any(|it| it == visit.element))
 }
 
 /// True if a branch has passed a task or call since a revision that the flow can come to before a node.

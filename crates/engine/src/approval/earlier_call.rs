@@ -27,6 +27,8 @@ struct Earlier {
     passed: Option<Key>,
     /// True if the caller has gone back by itself. That is no new round.
     is_same_round: bool,
+    /// True if a return in the caller was to come straight back, and the call is made again instead.
+    was_promised: bool,
     /// True if a retract in the caller has ended the last of them.
     is_retracted: bool,
 }
@@ -88,6 +90,9 @@ impl Earlier {
             read_at(it).is_some_and(|at| objections::outlasts_initiator(caller, call.element, at))
         };
         let all = || calls_in(caller, call.element, &runs, call.visit - 1);
+        let was_promised = undone.first().and_then(read_at).is_some_and(|at| {
+            super::added_before::was_to_come_straight_back(caller, call.branch, call.element, at)
+        });
         let is_same_round = super::added_before::is_done_again(caller, call.element);
         Some(Self {
             instances: undone.iter().filter_map(|it| it.1).collect(),
@@ -99,6 +104,7 @@ impl Earlier {
                 .collect(),
             passed: visits.next().and_then(|it| it.1),
             is_same_round,
+            was_promised,
             is_retracted,
         })
     }
@@ -248,13 +254,19 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
         earlier.is_same_round = true;
     }
     let refusing = refusing_at(ctx, node, &earlier.since_initiator);
-    // The call begins anew, although the file has promised that the request comes straight back.
+    // Nobody knows any more whether a return was to come straight back. Of a reject, only the file can say so.
     let was_to_come_back = |there: &Ctx<'_>| {
-        back::rules_of(ctx, node).back.resubmit == Resubmit::StraightBack
+        let has_rejected = there
+            .state()
+            .decisions()
+            .iter()
+            .any(|it| it.decision.as_deref() == Some(crate::REJECT));
+        (!has_rejected || back::rules_of(ctx, node).back.resubmit == Resubmit::StraightBack)
             && there.state().outcome().is_some_and(|it| it.code == back::return_to_caller::RETURNED)
     };
     let is_owed = |there: &Ctx<'_>, it: &AddedApprover| {
         earlier.is_same_round
+            || earlier.was_promised
             || ((earlier.is_retracted || was_to_come_back(there)) && it.approved_at.is_none())
             || refusing.contains(&it.person)
     };

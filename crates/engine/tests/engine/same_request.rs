@@ -156,3 +156,28 @@ fn the_earlier_approval_of_a_colleague_passes_no_task_that_has_sent_the_request_
         assert_eq!(after(process, &acts), "b", "{back}");
     }
 }
+
+#[test]
+fn an_added_approver_hears_of_a_new_amount_that_was_to_go_straight_back() {
+    for is_called in [false, true] {
+        let task = "user a who=ann +guarded=amount";
+        let step = if is_called { "c\nCALL\nflow c".to_owned() } else { format!("a\n{task}") };
+        let mut family = Family::start(
+            &format!("{DRAFT} -> {step} -> k\nuser k who=kim -> pay\n{PAY}"),
+            &format!("start s -> a\n{task} -> e\nend e"),
+        );
+        let act = |family: &mut Family, acts| {
+            if is_called { family.child(acts) } else { family.caller(acts) }
+        };
+        family.caller("complete d user=ines");
+        act(
+            &mut family,
+            "add a user=ann who=law at=parallel; complete a user=law; complete a user=ann",
+        );
+        family.caller("return k user=kim to=initiator resubmit=straight_back; complete d user=ines $amount=90000");
+        act(&mut family, "complete a user=ann");
+        assert_eq!(family.state(), if is_called { "c" } else { "a" });
+        act(&mut family, "complete a user=law");
+        assert_eq!(family.state(), "k");
+    }
+}

@@ -173,10 +173,12 @@ fn a_flag_spares_nobody_who_has_sent_the_same_request_back_before_a_payment() {
 fn an_added_approver_outlasts_a_return_out_of_a_call_that_was_to_come_straight_back() {
     let mut family = after(
         "start s -> d\nuser d assignee=ines -> c\nCALL\nflow c -> pay\njob pay pays=true -> e\nend e",
-        "start s -> m\nuser m who=max back.resubmit=straight_back -> e\nend e",
+        "start s -> m\nuser m who=max -> e\nend e",
         "complete d user=ines",
     );
-    let told = family.child("add m user=max who=law at=parallel; return m user=law to=initiator");
+    let told = family.child(
+        "add m user=max who=law at=parallel; return m user=law to=initiator resubmit=straight_back",
+    );
     says(&told, "STRAIGHT_BACK_NOT_POSSIBLE");
     family.caller("complete d user=ines");
     family.child("complete m user=max");

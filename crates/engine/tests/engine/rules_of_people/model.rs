@@ -156,13 +156,14 @@ impl Vote {
     }
 
     /// A retract has ended an earlier vote, or the flow was to come straight back to it.
-    /// Whoever was added there, and had not approved, takes part again: with the
+    /// Whoever was added there takes part again, after a retract only if they had not approved: with the
     /// same person if the file names that one, and otherwise at the end.
-    pub(crate) fn keep_added(&mut self, earlier: &Self) {
+    pub(crate) fn keep_added(&mut self, earlier: &Self, is_retracted: bool) {
         for unit in &earlier.units {
             let named = unit.seats.iter().position(|seat| !seat.is_added);
-            let is_owed =
-                |it: &(usize, &Seat)| it.1.is_added && !it.1.vote.is_some_and(|vote| vote.0);
+            let is_owed = |it: &(usize, &Seat)| {
+                it.1.is_added && !(is_retracted && it.1.vote.is_some_and(|vote| vote.0))
+            };
             for (at, seat) in unit.seats.iter().enumerate().filter(is_owed) {
                 let is_partner =
                     |it: &Seat| named.is_some_and(|named| unit.seats[named].who == it.who);

@@ -242,13 +242,14 @@ impl Race {
         if amount != self.returned_with && interrupted.void_who_saw_another(amount) {
             back = back.filter(|at| *at == At::Vote);
         }
-        let promised = (self.straight == Some(At::Vote)).then(|| self.interrupted.clone());
+        let promised = self.straight.map(|_| self.interrupted.clone());
+        let is_retracted = self.retracted.is_some();
         match back {
             Some(at) => (self.vote, self.at) = (interrupted, at),
             None => (self.vote, self.at) = (self.plan.vote(amount), At::Vote),
         }
         if let Some(earlier) = self.retracted.take().or(promised).filter(|_| back.is_none()) {
-            self.vote.keep_added(&earlier);
+            self.vote.keep_added(&earlier, is_retracted);
         }
         self.vote.amount = amount;
         self.just_submitted = self.at == At::Vote;
