@@ -26,6 +26,7 @@ const SIGNER: &str = "signer";
 /// # Errors
 /// Why there is none.
 pub(super) fn before<'t>(
+    ctx: &Ctx<'_>,
     rules: &Approval,
     task: &'t Task,
     item: LocalId,
@@ -52,7 +53,13 @@ pub(super) fn before<'t>(
         }
         _ => None,
     };
-    earlier.into_iter().find_map(decided).ok_or("nobody has decided before in the task")
+    match earlier.into_iter().find_map(decided) {
+        None => Err("nobody has decided before in the task"),
+        Some((id, _)) if paid_before::has_paid_in(ctx, id) => {
+            Err("the vote before counts as a payment")
+        }
+        Some(found) => Ok(found),
+    }
 }
 
 fn refused(ctx: &Ctx<'_>, branch: LocalId, rules: &Approval, why: &str) -> Rejection {
@@ -78,10 +85,8 @@ pub(super) fn step_back(
     let (branch, element, visit) = (activity.branch, activity.element, activity.visit);
     let rules = approval::rules_of(ctx.model, activity);
     let task = ctx.state().task(id).ok_or(Rejection::TaskNotOpen(item))?;
-    let (to, by) = before(rules, task, item).map_err(|why| refused(ctx, branch, rules, why))?;
-    if paid_before::has_paid_in(ctx, to) {
-        return Err(refused(ctx, branch, rules, "the vote before counts as a payment"));
-    }
+    let (to, by) =
+        before(ctx, rules, task, item).map_err(|why| refused(ctx, branch, rules, why))?;
     check_active(ctx, by)?;
     check_variables(ctx, Place::Seen(branch), variables)?;
     let decision = match &task.items[&to].state {

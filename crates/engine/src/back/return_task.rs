@@ -115,14 +115,12 @@ pub(crate) fn return_task(
             Destination::OfCaller(node) => {
                 if !is_only_a_vote(ctx, item, operator, reason) {
                     warn_of_values(ctx, branch, variables);
-                    if straight_back {
-                        straight_back::warn(ctx, element, "the request returns to the caller");
-                    }
+                    let from = (branch, element, Some(item));
                     leave_to_caller(
                         ctx,
-                        (branch, Some(item)),
+                        from,
                         &node,
-                        siblings,
+                        (siblings, straight_back),
                         &operator.user,
                         reason,
                     );
@@ -178,12 +176,15 @@ fn destination(
 /// Goes back from a branch, and its work item if it has one, to a node of a caller.
 fn leave_to_caller(
     ctx: &mut Ctx<'_>,
-    (branch, item): (LocalId, Option<LocalId>),
+    (branch, element, item): (LocalId, ElementIndex, Option<LocalId>),
     node: &str,
-    siblings: Option<SiblingPolicy>,
+    (siblings, straight_back): (Option<SiblingPolicy>, bool),
     operator: &str,
     reason: Option<&str>,
 ) {
+    if straight_back {
+        straight_back::warn(ctx, element, "the request returns to the caller");
+    }
     if siblings == Some(SiblingPolicy::Keep) {
         warn_of_siblings(ctx, branch, Instance::ROOT_BRANCH);
     }
@@ -243,13 +244,15 @@ pub(crate) fn reject(
     let rules = &*rules;
     let operator = by.unwrap_or_default();
     let siblings = siblings_of(rules).or(Some(SiblingPolicy::Cancel));
+    let straight_back = rules.back.resubmit == Resubmit::StraightBack;
     let out_of_forks =
         rules.back.out_of_parallel.then(|| return_to_caller::path_out_of_forks(ctx)).flatten();
     let of_callers = out_of_forks.as_ref().or(ctx.state().caller_path());
     let (candidate, starts_anew) = match destination(ctx, branch, rules, &wanted, of_callers) {
         Ok(Destination::Own { candidate, starts_anew }) => (candidate, starts_anew),
         Ok(Destination::OfCaller(node)) => {
-            return leave_to_caller(ctx, (branch, None), &node, siblings, operator, reason);
+            let from = (branch, element, None);
+            return leave_to_caller(ctx, from, &node, (siblings, straight_back), operator, reason);
         }
         Err(refused) => {
             let message = format!(
@@ -270,7 +273,7 @@ pub(crate) fn reject(
         to: &candidate,
         starts_anew,
         siblings,
-        straight_back: rules.back.resubmit == Resubmit::StraightBack,
+        straight_back,
         variables: &Variables::new(),
     };
     go_back(ctx, &back);

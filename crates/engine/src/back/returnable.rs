@@ -6,12 +6,12 @@ use std::collections::BTreeSet;
 use bpmn::Resubmit;
 use serde::{Deserialize, Serialize};
 
-use crate::approval;
 use crate::event::TaskOrigin;
 use crate::instance::Instance;
 use crate::key::LocalId;
 use crate::library::{Library, NoLibrary};
 use crate::model::Model;
+use crate::{account, approval};
 
 use super::previous_signer;
 use super::target::{Candidate, targets};
@@ -115,9 +115,9 @@ pub fn returnable_with(
             allowed.push(ReturnTarget { node, name, visit: 0, handlers });
         }
     }
+    let (own, task) = (approval::rules_of(model, activity), instance.task(task)?);
     let signer =
-        previous_signer::before(approval::rules_of(model, activity), instance.task(task)?, item)
-            .ok();
+        account::reading(model, instance, |ctx| previous_signer::before(ctx, own, task, item).ok());
     let signer = signer.map(|(_, by)| by.to_owned());
     Some(Returnable {
         allowed,

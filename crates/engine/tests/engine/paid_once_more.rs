@@ -31,6 +31,9 @@ fn the_vote_of_one_of_two_cashiers_does_not_open_again() {
     family.caller("complete pay user=tom");
     says(&family.caller("retract pay user=tom"), "RETRACT_NOT_POSSIBLE");
     says(&family.caller("return pay user=tim to=signer"), "RETURN_TARGET_NOT_ALLOWED");
+    let it = family.member(0);
+    let task = *it.instance.activities().keys().next().unwrap();
+    assert_eq!(engine::returnable(&it.model, &it.instance, task).unwrap().signer, None);
 }
 
 #[test]

@@ -181,3 +181,21 @@ fn an_added_approver_hears_of_a_new_amount_that_was_to_go_straight_back() {
         assert_eq!(family.state(), "k");
     }
 }
+
+#[test]
+fn a_request_that_leaves_its_call_can_not_come_straight_back_and_keeps_its_added_approvers() {
+    for back in ["complete a user=ann decision=reject", "return a user=ann to=d"] {
+        let mut family = Family::start(
+            &format!("{DRAFT} -> c\nCALL\nflow c -> pay\n{PAY}"),
+            "start s -> a\nuser a who=ann +onReject=initiator back.resubmit=straight_back -> e\nend e",
+        );
+        family.caller("complete d user=ines");
+        let told = family.child(&format!("add a user=ann who=law at=after; {back}"));
+        crate::owed_people::says(&told, "the request returns to the caller");
+        family.caller("complete d user=ines $amount=5");
+        family.child("complete a user=ann");
+        assert_eq!(family.state(), "c", "{back}");
+        family.child("complete a user=law");
+        assert_eq!(family.state(), "pay", "{back}");
+    }
+}
