@@ -89,7 +89,7 @@ function fieldsReadBy(elements: Element[], form: Element | undefined) {
   for (const element of found)
     for (const it of all(element)) {
       const asks = it.key === 'quorate:field' && /write|required/.test(get(it, 'access'));
-      const lists = [asks ? get(it, 'name') : '', get(it, 'guarded'), get(it, 'requires')];
+      const lists = [asks ? get(it, 'name') : '', ...['guarded', 'unguarded', 'requires'].map(name => get(it, name))];
       const text = [...expressionsOf(it), ...lists].join(' ').replace(/"(\\.|[^"\\])*"/g, ' ');
       for (const name of text.match(/(?<![.\p{L}\p{N}_])[\p{L}\p{N}_]+/gu) ?? [])
         if (fields.has(name)) found.add(fields.get(name)!);

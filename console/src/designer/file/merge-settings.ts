@@ -14,7 +14,7 @@ export const each = <T, R>(three: Three<T>, turn: (it: T) => R) => three.map(it 
 
 /** Attributes that are lists of names, so that both can add a name. */
 const LISTS =
-  /^(users|groups|roles|posts|departments|leadersOf|guarded|words|searchable|admins|options|\w+:candidate(Users|Groups))$/;
+  /^(users|groups|roles|posts|departments|leadersOf|(un)?guarded|words|searchable|admins|options|\w+:candidate(Users|Groups))$/;
 /** Rules that a card may have several of, and that have no name. */
 const REPEATED = ['quorate:participant', 'quorate:deadline', 'quorate:copy'];
 const RIGHT = 'quorate:field';

@@ -175,7 +175,7 @@ export interface Reader {
 }
 
 /** These attributes name variables without being expressions. */
-const LISTS = /(^|:)(guarded|requires|searchable|collection)$/;
+const LISTS = /(^|:)((?:un)?guarded|requires|searchable|collection)$/;
 
 function expressionsOf({ attributes, children }: Pick<Rule, 'attributes' | 'children'>): string[] {
   const own = Object.entries(attributes).filter(([name, value]) => LISTS.test(name) || /^\s*=|[$#]\{/.test(value));

@@ -23,7 +23,7 @@ import { chooserOf, Faint, personIn } from './who';
 
 const DEADLINE = 'quorate:deadline';
 
-const START_FIELDS = t('any field that the initiator fills in', '发起时填写的任一字段');
+const ALL_FIELDS = t('any field that was filled in', '已填写的任一字段');
 
 const FALLBACKS: Option[] = [
   ['superior', t("the initiator's manager", '交给发起人的上级')],
@@ -126,8 +126,8 @@ export function whatIfSection(sheet: Sheet): Section {
     ['They are asked again after a change to {0}', '{0}改动后，须重新审批'],
     {
       ...fields,
-      options: () => [['*', START_FIELDS], ...fields.options()],
-      nameOf: it => (it === '*' ? START_FIELDS : fields.nameOf(it)),
+      options: () => [['*', ALL_FIELDS], ...fields.options()],
+      nameOf: it => (it === '*' ? ALL_FIELDS : fields.nameOf(it)),
     },
   );
   const due = (label: string) =>
@@ -142,6 +142,13 @@ export function whatIfSection(sheet: Sheet): Section {
     always(choice(spot, 'onSelf')),
     choice(spot, 'dedupe'),
     { ...guarded, isRare: ['', 'none'].includes(spot.get('dedupe')) },
+    rareList(
+      spot,
+      'unguarded',
+      t('Changes that need no new approval', '改动后无须重审的字段'),
+      ['They are not asked again after a change to {0}', '{0}改动后，无须重新审批'],
+      fields,
+    ),
     choice(spot, 'substitutable'),
     {
       topic: t('Skipping on a condition', '满足条件时跳过'),

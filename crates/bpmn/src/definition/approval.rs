@@ -152,8 +152,10 @@ pub struct Approval {
     /// correction.
     pub requires: Vec<String>,
     /// If one of these variables changes, earlier approvals no longer count, and the task does not
-    /// go straight back to the person who returned it. `*` means all fields of the start.
+    /// go straight back to the person who returned it. `*` means all that people have entered.
     pub guarded: Vec<String>,
+    /// The variables that `*` leaves out, such as a note that each approver writes anew.
+    pub unguarded: Vec<String>,
     /// True if an administrator may give the task to another person.
     pub reassignable: bool,
     /// True if its holder may transfer or delegate the task.
@@ -217,6 +219,7 @@ impl Approval {
         deadlines: Vec::new(),
         requires: Vec::new(),
         guarded: Vec::new(),
+        unguarded: Vec::new(),
         reassignable: true,
         transferable: true,
         batchable: true,

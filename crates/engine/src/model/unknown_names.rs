@@ -74,10 +74,12 @@ impl Lookup<'_> {
     fn rules(&mut self, at: ElementIndex, rules: &Approval) {
         let element = self.model.definition.element(at);
         let place = (element.id.as_str(), element.position);
-        for name in rules.guarded.iter().filter(|name| *name != "*") {
-            match self.column(name) {
-                Some(meant) => self.report(place, "guarded", name, "whole variable", Some(&meant)),
-                None => self.variable(place, "guarded", name),
+        for (rule, names) in [("guarded", &rules.guarded), ("unguarded", &rules.unguarded)] {
+            for name in names.iter().filter(|name| *name != "*") {
+                match self.column(name) {
+                    Some(meant) => self.report(place, rule, name, "whole variable", Some(&meant)),
+                    None => self.variable(place, rule, name),
+                }
             }
         }
         for name in rules.requires.iter().filter(|name| *name != "*") {

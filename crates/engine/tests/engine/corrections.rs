@@ -394,7 +394,8 @@ fn a_guard_of_all_covers_what_the_initiator_has_confirmed_or_left_empty() {
         ("", "$iban=DE1", "$iban=DE1", "a"),
         ("field=iban:required", "$iban=DE1", "", "a"),
         ("field=iban:write", "", "", "a"),
-        ("field=iban:read", "$iban=DE1", "", "pay"),
+        ("field=iban:read", "$iban=DE1", "", "a"),
+        ("field=iban:read", "", "", "pay"),
     ] {
         let hers = format!("user d assignee=ines {field}");
         for (step, member) in

@@ -65,15 +65,34 @@ fn the_old_total_of_a_worker_leaves_out_no_guard_of_it() {
 }
 
 #[test]
-fn a_star_guards_the_figures_that_others_have_entered_but_not_their_comments() {
-    let process = "start s -> q\nuser q who=buyer -> m\nuser m who=max +guarded=* -> c\nuser c who=cfo +guarded=* -> k
-        user k who=clerk -> pay";
-    let acts = "complete q user=buyer $price=2000 $note=a; complete m user=max $note=b $score=1; \
+fn a_star_guards_all_that_people_have_entered_unless_the_file_leaves_it_out() {
+    let star = "+guarded=* +unguarded=note,score";
+    let process = format!(
+        "start s -> q\nuser q who=buyer -> m\nuser m who=max {star} -> c\nuser c who=cfo {star} -> k
+        user k who=clerk -> pay"
+    );
+    let acts = "complete q user=buyer $price=2000 $iban=DE1 $note=a; complete m user=max $note=b $score=1; \
                 complete c user=cfo $note=c $score=2 $bonus=5";
-    for (change, wanted) in
-        [("$price=90000", "m"), ("$price=many", "m"), ("$bonus=50", "c"), ("$note=d", "pay")]
-    {
-        assert_eq!(after(process, &format!("{acts}; complete k user=clerk {change}")), wanted);
+    for (change, wanted) in [
+        ("$price=90000", "m"),
+        ("$price=many", "m"),
+        ("$iban=DE2", "m"),
+        ("$bonus=50", "c"),
+        ("$note=d $score=3 $receipt=17", "pay"),
+    ] {
+        assert_eq!(after(&process, &format!("{acts}; complete k user=clerk {change}")), wanted);
+    }
+}
+
+#[test]
+fn a_star_guards_a_value_whoever_wrote_it_first_and_last() {
+    let behind = "user m who=max +guarded=* -> k\nuser k who=clerk +guarded=iban -> pay";
+    for (first, acts) in [
+        ("start s -> m", "complete m user=max $price=2000"),
+        ("start s -> w\njob w -> m", "complete-job w $price=2000; complete m user=max"),
+    ] {
+        let acts = format!("{acts}; complete k user=clerk $price=90000");
+        assert_eq!(after(&format!("{first}\n{behind}"), &acts), "m", "{first}");
     }
 }
 

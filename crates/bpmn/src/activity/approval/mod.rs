@@ -155,6 +155,7 @@ const ATTRIBUTES: &[&str] = &[
     "signatureFor",
     "requires",
     "guarded",
+    "unguarded",
     "reassignable",
     "transferable",
     "batchable",
@@ -196,6 +197,7 @@ fn read_approval<'a>(
     rules.signature_for = names(context, node, "signatureFor");
     rules.requires = names(context, node, "requires");
     rules.guarded = with_variables(names(context, node, "guarded"));
+    rules.unguarded = names(context, node, "unguarded");
     rules.transferable = flag(context, (node, spot), "transferable", true);
     rules.reassignable = flag(context, (node, spot), "reassignable", true);
     rules.batchable = flag(context, (node, spot), "batchable", true);
@@ -241,6 +243,12 @@ fn check<'a>(context: &mut Context<'a>, (node, spot): At<'a>, rules: &Approval) 
             "waitAll",
             "only mode=\"all\" can wait for everybody",
         );
+    }
+    let is_left_out =
+        |name: &String| rules.guarded.iter().any(|it| it == "*") && !rules.guarded.contains(name);
+    if !rules.unguarded.iter().all(is_left_out) {
+        let why = "it only takes variables out of guarded=\"*\", and none that guarded names";
+        words::not_allowed(context, (node, spot), "unguarded", why);
     }
     let counts_people = rules.mode != Mode::Any || rules.sequential || rules.veto != Veto::Nobody;
     let has_element = elements(node).any(|it| it.tag_name().name() == "participant");

@@ -1,16 +1,15 @@
-//! Which variables a node guards. `*` stands for the request: what the initiator has entered, and the figures of others.
+//! Which variables a node guards. `*` stands for the request: what people have entered.
 
 use std::collections::BTreeSet;
 
 use bpmn::ElementIndex;
-use expr::Value;
 
 use super::{is_field_of_draft, is_field_of_start};
 use crate::account::words::EVERY;
 use crate::account::{Point, by_people, called, can_reach, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
-use crate::instance::{Change, Holder, Instance, Transition, Visit};
+use crate::instance::{DECISION, Holder, Instance, Transition, Visit};
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
 
@@ -46,42 +45,30 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
         names.any(|it| is_entered_for_initiator(ctx, it, until) || is_filled_in_rework(ctx, it))
             || is_prepared(ctx, node, name, until)
     };
-    let guarded = &rules_of(ctx, node).guarded;
-    guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_request())))
+    let rules = rules_of(ctx, node);
+    let is_covered =
+        || rules.unguarded.iter().all(|it| it != name) && (is_of_start() || is_of_request());
+    rules.guarded.iter().any(|it| it == name || (it == EVERY && is_covered()))
         || locals::is_guarded_as_local(ctx, node, name)
 }
 
-/// True if a person has first entered a figure before a node opened or was decided, as a buyer does with a price. A
-/// score is none: guards write it first and last, and no expression chooses by it.
+/// True if a variable had a value when a node opened or was decided, and a person has written it at any time, as a buyer
+/// does with a price.
 fn is_prepared(ctx: &Ctx<'_>, node: ElementIndex, name: &str, until: u64) -> bool {
     let writes = || {
         ctx.state().account().changes_at(0).filter(|it| it.1.before.iter().any(|it| &*it.0 == name))
     };
-    let is_of_guard = |(_, change): (u64, &Change)| {
-        let task = change.writer.as_ref().and_then(|it| by_people::written_at(ctx, it));
-        task.is_some_and(|it| !rules_of(ctx, it).guarded.is_empty())
-    };
-    writes().next().filter(|_| is_figure(ctx, name)).is_some_and(|(at, change)| {
+    writes().next().filter(|_| !is_of_decisions(ctx, name)).is_some_and(|(at, change)| {
         let vote = change.writer.as_ref().map_or(at, |it| it.vote);
         let has_seen = |it: &Transition| it.element == node && it.revision >= vote;
-        let is_score = is_of_guard((at, change))
-            && writes().last().is_some_and(is_of_guard)
-            && ctx.model.made_of(name).iter().all(|it| ctx.model.choosing_by(it).is_empty());
-        by_people::is_theirs(ctx, change, name)
-            && !is_score
-            && (at < until || ctx.state().decisions().iter().any(has_seen))
+        (at < until || ctx.state().decisions().iter().any(has_seen))
+            && writes().any(|it| by_people::is_theirs(ctx, it.1, name))
     })
 }
 
-/// True for a number, or a table of the form. A text may be a comment or a status, which everybody writes anew.
-fn is_figure(ctx: &Ctx<'_>, name: &str) -> bool {
-    let is_number = |it: Option<&Value>| matches!(it, Some(Value::Number(_)));
-    let writes = ctx.state().account().changes_since(0).flat_map(|it| &it.before);
-    let mut earlier = writes.filter(|it| &*it.0 == name).map(|it| it.1.as_ref());
-    !ctx.model.stands_for_decisions(name)
-        && (is_number(ctx.state().variable_in(Instance::ROOT_REGION, name))
-            || earlier.any(is_number)
-            || ctx.model.field(name).is_some_and(|it| !it.columns.is_empty()))
+/// True for a variable in which each decision takes the place of the one before.
+fn is_of_decisions(ctx: &Ctx<'_>, name: &str) -> bool {
+    name == DECISION || ctx.model.verdicts().contains(name) || ctx.model.stands_for_decisions(name)
 }
 
 /// True for a variable of the process that a start could have brought, although it is no field.
@@ -104,12 +91,13 @@ pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, un
     is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
 }
 
-/// True if the initiator has first sent a field of her draft, or a figure beside the form, in a task from which a line
+/// True if the initiator has first sent a field of her draft, or a variable beside the form, in a task from which a line
 /// leads back to others.
 fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
     let sent = ctx.state().account().request().and_then(|it| Some((it, *it.sent.get(name)?)));
-    let counts =
-        || is_field_of_draft(ctx, name) || (is_beside_form(ctx, name) && is_figure(ctx, name));
+    let counts = || {
+        is_field_of_draft(ctx, name) || (is_beside_form(ctx, name) && !is_of_decisions(ctx, name))
+    };
     let Some((request, sent)) = sent.filter(|_| counts()) else { return false };
     let visits = ctx.state().visits_that_stand();
     let visits = || visits.iter().map(|it| it.1).filter(|it| it.gave <= sent);
