@@ -10,6 +10,7 @@ mod withheld;
 mod recalculated;
 mod unasked;
 mod other_people;
+mod thresholds;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -29,7 +30,6 @@ use crate::key::LocalId;
 use crate::library::Pick;
 use crate::model::Model;
 use crate::rejection::Rejection;
-use crate::rights::reserved::has_own_form;
 
 use as_if::as_if_handed_back;
 pub(super) use as_if::holds_once_handed_back;
@@ -44,6 +44,7 @@ pub(crate) use results::{
     made_of, records_work,
 };
 use results::{elements, is_any_reached};
+pub(super) use thresholds::would_ask_others;
 pub(super) use unasked::is_guarded_by_callers;
 pub(super) use withheld::withheld;
 
@@ -82,12 +83,11 @@ fn is_any_guarded(
             is_by_submit && task.names_people()
         }
         ElementKind::UserTask(task) => {
-            let is_of_start =
-                |name: &String| !has_own_form(&model) || rests::is_field_of_start(&model, name);
-            let guarded = &task.rules().guarded;
-            names.iter().any(|name| {
-                guarded.iter().any(|it| it == name || (it == EVERY && is_of_start(name)))
-            })
+            let rules = task.rules();
+            (is_by_submit && rests::names_none(rules))
+                || names
+                    .iter()
+                    .any(|it| rules.guarded.contains(it) || rests::may_guard_all(rules, it))
         }
         ElementKind::CallActivity(_) => newest_called(ctx, &model, element).is_some_and(|next| {
             names.iter().any(|name| {

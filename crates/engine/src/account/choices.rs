@@ -5,7 +5,7 @@ mod left_out;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex};
+use bpmn::{Element, ElementIndex, ElementKind, Expression, FlowIndex};
 use expr::Value;
 
 pub(super) use self::left_out::LeftOut;
@@ -283,8 +283,22 @@ pub(crate) fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
 /// True for a guard, or a task that the file marks as one at which people approve.
 pub(super) fn is_approver(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let it = ctx.element(element);
-    is_guard(ctx, element)
-        || (matches!(it.kind, ElementKind::UserTask(_)) && !way::is_unmarked(it) && !way::pays(it))
+    is_guard(ctx, element) || (is_asking(it) && !way::is_unmarked(it))
+}
+
+/// True for a task at which people do something else than pay.
+pub(super) fn is_asking(task: &Element) -> bool {
+    matches!(task.kind, ElementKind::UserTask(_)) && !way::pays(task)
+}
+
+/// True for such a task, and for a call of a process with one.
+pub(super) fn asks_people(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    is_asking(ctx.element(element)) || calls::has_below(ctx, ctx.model, element, is_asking)
+}
+
+/// True if people are asked at an element, or a guard is, and a payment follows. Nobody knows whether they approve.
+pub(super) fn asks_before_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    (is_guard(ctx, element) || asks_people(ctx, element)) && calls::has_payment_behind(ctx, element)
 }
 
 fn approves_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
@@ -323,6 +337,11 @@ pub(super) fn guards_for(
 /// True if any task of the process, or of one that it calls, guards a variable.
 pub(crate) fn is_guarded(ctx: &Ctx<'_>, name: &str) -> bool {
     all(ctx).any(|it| concerns(ctx, it, name, false))
+}
+
+/// The same if a caller guards what it has handed in under that name.
+pub(super) fn is_guarded_here_or_above(ctx: &Ctx<'_>, name: &str) -> bool {
+    is_guarded(ctx, name) || calls::is_guarded_by_callers(ctx, name)
 }
 
 /// True if a change of a variable concerns the people of an element.

@@ -61,6 +61,29 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
     }
 }
 
+/// The temporary steps that still wait at a node which an event has ended on the way to a branch. Whoever decides behind
+/// the event does not speak for their people.
+pub(super) fn steps_cut_off(ctx: &Ctx<'_>, to: LocalId) -> Vec<Entry> {
+    let (state, mut found) = (ctx.state(), Vec::new());
+    for (id, step) in state.inserted() {
+        let is_ended = |it: &Spot| {
+            let visit = it.visit(state);
+            visit.element == step.element
+                && visit.number > state.account().visits_before(*id)
+                && !state.is_step_of_other_runs(*id, it.branch)
+                && interrupted::event_behind(ctx, *it).is_some()
+        };
+        let spot =
+            way::current(ctx.model.definition(), state, Some(to)).into_iter().rfind(is_ended);
+        let spot = spot.filter(|_| !waivers::covers(ctx, DebtKind::Step, id.0.into()));
+        found.extend(spot.map(|it| Entry {
+            people: step.users.clone(),
+            ..Entry::new(DebtKind::Step, state, it, id.0.into())
+        }));
+    }
+    found
+}
+
 /// True if the word of a deadline has led to approvers whom an approval would not ask, and they have approved.
 fn is_handed_on(ctx: &Ctx<'_>, visit: &Visit, done: &Done) -> bool {
     let is_late = done.automatic == Some(Automatic::Deadline);

@@ -517,8 +517,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         let guards_between =
             cause.is_by_file && (left_out.feeds_guard || cause.through.iter().any(guards));
         // A worker may have made a guarded result of anything. Before a payment, all that is guarded counts.
-        let guards_answer =
-            cause.through.iter().any(guards) && left_out.has_approver_of_payment(ctx);
+        let guards_answer = cause.through.iter().any(guards) && left_out.asks_before_payment(ctx);
         for (name, is_by_submit) in cause.sources {
             if guards_between
                 || (guards_answer && choices::is_guarded(ctx, &name))

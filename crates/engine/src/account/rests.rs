@@ -18,7 +18,9 @@ use expr::Value;
 
 pub(crate) use self::comparison::{Changed, changed};
 pub(crate) use self::guarded::guards;
-pub(super) use self::guarded::{guards_source_of, is_entered_for_initiator};
+pub(super) use self::guarded::{
+    guards_source_of, is_entered_for_initiator, is_of_request, may_guard_all,
+};
 pub(crate) use self::last_found::LastFound;
 use super::words::{EVERY, is_approval};
 use super::{
@@ -90,7 +92,15 @@ pub(crate) fn of_choice(
     since: u64,
     was_skipped: bool,
 ) -> Vec<Arc<str>> {
-    let counts = |it: &Changed| it.is_by_submit || guards_source_of(ctx, node, &it.name);
+    // A variable that holds the people themselves may name those of the next stage by now.
+    let is_threshold = |name: &str| {
+        ctx.model.asks_at(node).all(|it| !ctx.model.is_only(it, name))
+            && choices::asks_before_payment(ctx, node)
+            && choices::is_guarded_here_or_above(ctx, name)
+    };
+    let counts = |it: &Changed| {
+        it.is_by_submit || guards_source_of(ctx, node, &it.name) || is_threshold(&it.name)
+    };
     let mut names = of_choice_among(ctx, branch, node, since, was_skipped, &counts);
     if !was_skipped {
         names.extend(her_values::outdated_by(ctx, branch, node, since));
@@ -331,6 +341,7 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
         called::had_approved(ctx, visit, &it.name)
             || (is_whole && calls::rests_on(ctx, node, &it.name, it.is_by_submit))
             || (is_whole && called::was_approved_in_another_process(ctx, node, &it.name))
+            || calls::would_ask_others(ctx, branch, visit, &it.name)
     };
     // What was not there before counts if it is expected, and has not set it itself.
     let is_later = |it: &Changed| {

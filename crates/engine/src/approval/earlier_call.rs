@@ -304,7 +304,7 @@ pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
         let [then, now] = [there, ctx].map(|it| it.state().variables());
         let mut differing = now.iter().filter(|it| then.get(it.0) != Some(it.1));
         !differing.any(|it| {
-            choices::concerns(ctx, node, it.0, false)
+            objections::could_answer(ctx, node, it.0)
                 && !OUTCOME_VARIABLES.contains(&&**it.0)
                 && **it.0 != *DECISION
         })

@@ -167,3 +167,118 @@ fn a_reopening_behind_a_limit_waives_it_for_that_value() {
     family.caller("complete a user=cfo $amount=40");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_timer_that_hands_a_task_on_drops_no_temporary_step_before_a_payment() {
+    let mut family = start(
+        "start s -> m\nuser m who=max -> g\nuser g who=cfo -> pay\nboundary t on=g duration=PT1H -> d\nuser d who=deputy -> pay",
+    );
+    family.caller("insert after=g user=max who=law; complete m user=max; wait 3600000; complete d user=deputy");
+    says(&family.state(), "law");
+    family.caller(&format!("resolve #{}", family.incident()));
+    family.caller("complete g user=cfo; complete g user=law");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_guarded_change_asks_whom_any_threshold_before_a_payment_would_choose() {
+    let is_high = "amount~>~1000";
+    for threshold in [
+        "xor a -> b [= amount > 1000], z default\nuser b who=cfo -> z".to_owned(),
+        "xor a -> b [= amount > 1000], z default\nuser b assignee=cfo -> z".to_owned(),
+        "xor a -> b\nuser b who=cfo +autoSkip==amount~<=~1000 -> z".to_owned(),
+        format!(
+            "{}\nxor x -> b [= big], z default\nuser b who=cfo -> z",
+            script("a", "big", "amount > 1000", "x")
+        ),
+        format!("xor a -> b\nuser b assignee==if~{is_high}~then~\"cfo\"~else~\"lead\" -> z"),
+    ] {
+        for (member, amount) in [(0, 9000), (1, 9000), (0, 200), (1, 200)] {
+            let own = format!("start s -> a\n{threshold}\nxor z");
+            let first = if member == 0 { own.as_str() } else { "start s -> c\nCALL\nflow c" };
+            let mut family = Family::start(
+                &format!("{first} -> m\nuser m who=max +guarded=amount -> pay\n{PAY}"),
+                &format!("{own} -> e\nend e"),
+            );
+            if threshold.contains("lead") {
+                family.run(member, "complete b user=lead");
+            }
+            family.caller(&format!("complete m user=max $amount={amount}"));
+            let case = format!("{threshold} {member} {amount}");
+            if amount == 9000 {
+                assert_eq!(family.state(), ["b", "c"][member], "{case}");
+                family.run(member * 2, "complete b user=cfo");
+                assert!(["m", "pay"].contains(&family.state().as_str()), "{case}");
+            } else if member == 0 || !threshold.contains("big") {
+                assert_eq!(family.state(), "pay", "{case}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_star_in_a_called_process_covers_what_it_would_in_the_caller() {
+    let form = "<extensionElements><form:fields xmlns:form='https://quorate.dev/form'>\
+        <form:field name='amount' type='number'/></form:fields></extensionElements>\n";
+    for form in ["", form] {
+        for (change, wanted) in [("$price=90000", "c"), ("$note=b", "pay")] {
+            let mut family = Family::start(
+                &format!(
+                    "start s -> q\nuser q who=buyer -> c\nCALL\nflow c -> k\nuser k who=clerk -> pay\n{PAY}"
+                ),
+                &format!(
+                    "{form}start s -> a\nuser a who=cfo +guarded=* +unguarded=note -> e\nend e"
+                ),
+            );
+            family.caller("complete q user=buyer $price=5 $note=a");
+            family.child("complete a user=cfo");
+            family.caller(&format!("complete k user=clerk {change}"));
+            assert_eq!(family.state(), wanted, "{form} {change}");
+        }
+    }
+}
+
+#[test]
+fn a_star_remembers_its_own_value_behind_many_votes() {
+    let people = Vec::from_iter((0..25).map(|it| format!("u{it}")));
+    let process = format!(
+        "start s -> a\nuser a who=cfo +guarded=* -> b\nuser b who={} +mode=all -> k\nuser k who=clerk -> pay",
+        people.join(",")
+    );
+    let votes = Vec::from_iter(people.iter().map(|it| format!("complete b user={it}"))).join("; ");
+    let acts = format!("complete a user=cfo $price=5; {votes}; complete k user=clerk $price=90000");
+    assert_eq!(after(&process, &acts), "a");
+}
+
+#[test]
+fn a_star_guards_what_the_file_makes_of_decisions_only_against_people() {
+    let task = |id: &str, grant: u32, next: &str| {
+        format!(
+            "<userTask id='{id}' quorate:assignee='{id}'><extensionElements><quorate:approval guarded='*'/><zeebe:ioMapping>\
+             <zeebe:output source='= {grant}' target='grant'/></zeebe:ioMapping></extensionElements></userTask>\nflow {id} -> {next}"
+        )
+    };
+    let process = format!(
+        "start s -> a\n{}\n{}\nuser k who=clerk -> pay",
+        task("a", 1, "b"),
+        task("b", 2, "k")
+    );
+    let acts = "complete a user=a; complete b user=b; complete k user=clerk";
+    assert_eq!(after(&process, acts), "pay");
+    assert_eq!(after(&process, &format!("{acts} $grant=90000")), "a");
+}
+
+#[test]
+fn a_note_under_a_star_answers_no_refusal() {
+    let process = "start s -> d\nuser d who=bob -> a\nuser a who=ann,bo,cal +mode=vote +passAt=2 +veto=cal +guarded=* -> x
+        xor x -> d [= decision = \"reject\"], pay default";
+    for (clerk, voter, wanted) in
+        [("$note=b", "", "a"), ("", "$note=b", "a"), ("$amount=5", "", "pay")]
+    {
+        let acts = format!(
+            "complete d user=bob $note=a; complete a user=cal decision=reject; complete d user=bob {clerk}; \
+             complete a user=ann {voter}; complete a user=bo"
+        );
+        assert_eq!(after(process, &acts), wanted, "{clerk} {voter}");
+    }
+}

@@ -50,3 +50,62 @@ fn of_two_open_calls_only_one_pays_whichever_is_quicker() {
         says(&family.run(second, "complete u user=tom"), PAID);
     }
 }
+
+#[test]
+fn a_missing_confirmation_pays_nothing_again() {
+    let ok = "message=ok key==1";
+    for wait in [
+        format!("receive w {ok} -> e\nboundary t on=w duration=PT1H -> hand"),
+        format!("receive w {ok} -> e\nboundary t on=w duration=PT1H keep -> hand"),
+        format!(
+            "receive w {ok} -> x\nxor x -> hand [= failed], e default\nboundary t on=w duration=PT1H -> hand"
+        ),
+        format!("events w -> ok, t\ncatch ok {ok} -> e\ncatch t duration=PT1H -> hand"),
+        "user w who=bob -> e\nboundary t on=w duration=PT1H -> hand".to_owned(),
+    ] {
+        for (item, wanted) in [("", PAID), ("paysFor=amount", "hand")] {
+            let hand = format!("user hand who=tom pays=true {item} -> e");
+            let mut family = start(&format!("job pay pays=true -> w\n{wait}\n{hand}"));
+            family.caller("complete-job pay; wait 3600000");
+            says(&family.state(), wanted);
+            assert_eq!(family.state().contains(PAID), item.is_empty(), "{wait}");
+        }
+    }
+}
+
+#[test]
+fn a_timeout_stops_no_instalment_that_would_follow_anyway() {
+    for in_time in [
+        "receive w message=ok key==1 -> rest",
+        "user w who=bob +guarded=amount -> x\nxor x -> e [= decision = \"reject\"], rest default",
+    ] {
+        let mut family = start(&format!(
+            "job pay pays=true -> w\n{in_time}\nboundary t on=w duration=PT1H -> d
+            user d who=deputy +guarded=amount -> rest\njob rest pays=true -> e"
+        ));
+        family.caller("complete-job pay; wait 3600000; complete d user=deputy");
+        assert_eq!(family.state(), "rest");
+    }
+}
+
+#[test]
+fn a_refund_that_somebody_has_refused_does_not_count_whatever_follows() {
+    for (word, is_refunded) in [("reject", false), ("approve", true)] {
+        let mut family = Family::start(
+            "start s -> a\nuser a who=ann -> pay\njob pay pays=true -> z\nboundary pb on=pay compensate=refund
+            user z who=zed -> e\nend e\n<callActivity id='refund' isForCompensation='true' calledElement='child'/>",
+            "start s -> r\nuser r who=tom -> x\nxor x -> n [= decision = \"reject\"], back default
+            job back -> n\nuser n who=sec -> e\nend e",
+        );
+        family.members[0].may_stop = true;
+        family.caller("complete a user=ann; complete-job pay; return z user=zed to=a");
+        family.child(&format!("complete r user=tom decision={word}"));
+        if is_refunded {
+            family.child("complete-job back");
+        }
+        family.child("complete n user=sec");
+        family.caller("complete a user=ann");
+        says(&family.state(), if is_refunded { "pay" } else { PAID });
+        assert_eq!(family.state() == "pay", is_refunded);
+    }
+}

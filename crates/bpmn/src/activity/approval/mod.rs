@@ -244,10 +244,8 @@ fn check<'a>(context: &mut Context<'a>, (node, spot): At<'a>, rules: &Approval) 
             "only mode=\"all\" can wait for everybody",
         );
     }
-    let is_left_out =
-        |name: &String| rules.guarded.iter().any(|it| it == "*") && !rules.guarded.contains(name);
-    if !rules.unguarded.iter().all(is_left_out) {
-        let why = "it only takes variables out of guarded=\"*\", and none that guarded names";
+    if rules.unguarded.iter().any(|it| it == "*" || rules.guarded.contains(it)) {
+        let why = "it takes single variables out of `*`, and none that guarded names";
         words::not_allowed(context, (node, spot), "unguarded", why);
     }
     let counts_people = rules.mode != Mode::Any || rules.sequential || rules.veto != Veto::Nobody;

@@ -139,7 +139,7 @@ fn vote_rows() -> Vec<(Expected, String)> {
         (ATTRIBUTE, approval("mode='all' rejectAt='50%'")),
         (ATTRIBUTE, approval("mode='any' waitAll='true'")),
         (&[], approval("guarded='*' unguarded='note'")),
-        (ATTRIBUTE, approval("guarded='amount' unguarded='note'")),
+        (ATTRIBUTE, approval("guarded='amount' unguarded='*'")),
         (ATTRIBUTE, approval("guarded='*, note' unguarded='note'")),
         (missing, task("<q:approval mode='all'/>")),
         (missing, task("<q:approval mode='vote' passAt='2'/>")),

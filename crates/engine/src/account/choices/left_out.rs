@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Expression, FlowIndex, Text, Throw, Trigger};
 
-use super::{all, approves_payment, choice_of, concerns, is_guarded};
+use super::{all, asks_before_payment, choice_of, concerns, is_guarded, is_guarded_here_or_above};
 use crate::account::interrupted::{self, left_behind};
 use crate::account::{Point, calls, can_approve, can_reach, goes_out, has_effect, refusals, way};
 use crate::ctx::Ctx;
@@ -149,8 +149,8 @@ impl LeftOut {
             })
     }
 
-    pub(in crate::account) fn has_approver_of_payment(&self, ctx: &Ctx<'_>) -> bool {
-        self.near.iter().any(|it| approves_payment(ctx, *it))
+    pub(in crate::account) fn asks_before_payment(&self, ctx: &Ctx<'_>) -> bool {
+        self.near.iter().any(|it| asks_before_payment(ctx, *it))
     }
 
     /// True if a change of a variable concerns people here, or if it is guarded and the other way refuses the
@@ -167,8 +167,8 @@ impl LeftOut {
         self.near.iter().any(|it| concerns(ctx, *it, name, is_by_submit == Some(true)))
             || self.near.iter().chain(&self.far).any(is_guarding)
             || (is_by_submit.is_some()
-                && self.has_approver_of_payment(ctx)
-                && is_guarded(ctx, name))
+                && self.asks_before_payment(ctx)
+                && is_guarded_here_or_above(ctx, name))
             || (self.refuses
                 && (made.iter().any(|it| is_guarded(ctx, it))
                     || calls::is_guarded_by_callers(ctx, name)))

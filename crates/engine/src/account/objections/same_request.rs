@@ -35,9 +35,16 @@ pub(crate) fn is_same_request(
             && !choices::is_guarded(ctx, &it.name)
     };
     rests::changed(ctx.state(), branch, since, 0).iter().all(|it| match is_guard {
-        true => !choices::concerns(ctx, node, &it.name, false) && !names_item(ctx, node, &it.name),
+        true => !could_answer(ctx, node, &it.name) && !names_item(ctx, node, &it.name),
         false => is_bookkeeping(ctx, branch, &it.name) || is_note(it),
     })
+}
+
+/// True if a change of a variable could answer the refusal of a guard. `*` covers notes too, so of what others than the
+/// initiator enter, only what the file names can.
+pub(crate) fn could_answer(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    choices::concerns(ctx, node, name, false)
+        && (rests::is_of_request(ctx, node, name) || calls::is_named_in(ctx, name))
 }
 
 /// True for a variable from which an activity around a node takes what that guards.

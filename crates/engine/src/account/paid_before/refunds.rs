@@ -4,7 +4,6 @@ use bpmn::ElementIndex;
 
 use super::has_payment;
 use crate::account::{Point, called, can_reach, choices, interrupted, pays, refusals};
-use crate::approval::lost_refusals::refuses;
 use crate::back::{Spot, effects};
 use crate::ctx::Ctx;
 use crate::event::Automatic;
@@ -30,9 +29,7 @@ pub(super) fn is_undone(ctx: &Ctx<'_>, visit: VisitId) -> bool {
 fn has_failed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     let of_call = |there: &Ctx<'_>| {
         let is_marked = choices::all(there).any(|it| has_payment(there, it));
-        let last = there.state().decisions().iter().rfind(|it| it.undone.is_none());
         fails_in(there, Instance::ROOT_REGION, is_marked)
-            || (!is_marked && last.is_some_and(refuses))
     };
     visit.done.as_ref().is_some_and(|it| it.automatic == Some(Automatic::Skipped))
         || visit.region.is_some_and(|it| fails_in(ctx, it, has_payment(ctx, visit.element)))
@@ -74,7 +71,10 @@ fn fails_in(ctx: &Ctx<'_>, region: LocalId, is_marked: bool) -> bool {
             .map(|it| it.visit(state))
             .all(|it| it.element != own.element || it.number <= own.number)
     };
-    spots.iter().filter(is_last).any(is_broken_off)
+    spots
+        .iter()
+        .filter(is_last)
+        .any(|it| is_broken_off(it) || refusals::is_refused(ctx, it.visit(state)))
 }
 
 /// True for the same step once more, and for one that would not have followed its success anyway.

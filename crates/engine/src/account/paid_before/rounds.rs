@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Trigger};
 use expr::Value;
 
 use super::{children, paid_at, way_for};
-use crate::account::{called, calls, choices, pays, way};
+use crate::account::{Point, called, calls, can_approve, can_reach, choices, pays, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::GuardedKept;
@@ -31,7 +31,7 @@ struct Payment {
     is_behind_round: bool,
     /// True if it was made in a run beside that of the payment which is due.
     is_beside: bool,
-    /// True if an event of an activity around it has led to the payment which is due.
+    /// True if an event of an activity around it, or a timeout behind it, has led to the payment which is due.
     is_before_event: bool,
     /// True if the way to the payment which is due has rounds too.
     is_before_round: bool,
@@ -213,6 +213,7 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
         element.extras().repeat.is_none() && repeated.contains(&site(ctx, *it)) && is_around()
     });
     let events = Vec::from_iter(own.iter().map(|it| it.visit(state).element));
+    let timed_out_at = to.and_then(|it| timeout_before(ctx, it, &own));
     let is_own =
         |it: &Spot| Some(it.branch) == to && it.index + 1 == state.branch(it.branch).path.len();
     let found = way.into_iter().flat_map(|spot| {
@@ -227,6 +228,7 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
             it.is_before_event =
                 events.iter().any(|it| happens_to(ctx, *it, spot.visit(state).element));
             it.gave = spot.visit(state).gave;
+            it.is_before_event |= timed_out_at > Some(it.gave);
         }
         made
     });
@@ -244,6 +246,36 @@ fn happens_to(ctx: &Ctx<'_>, event: ElementIndex, step: ElementIndex) -> bool {
                 && !is_around(event)
         }
     }
+}
+
+/// The revision of the last timeout on the way of a branch, if its step could have been left out without that. What did
+/// not come in time may be the confirmation of a payment.
+fn timeout_before(ctx: &Ctx<'_>, branch: LocalId, way: &[Spot]) -> Option<u64> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let step = state.branch(branch).path.last()?.element;
+    let is_needed = |visit: &&Visit| {
+        waiting_for_timer(ctx, visit.element).is_some_and(|wait| {
+            match choices::is_approver(ctx, wait) {
+                true => !can_reach(definition, [Point::Out(wait)], None).contains(&Point::In(step)),
+                false => can_approve(definition, Point::Out(wait), Some(step)),
+            }
+        })
+    };
+    way.iter().map(|it| it.visit(state)).filter(is_needed).map(|it| it.gave).max()
+}
+
+/// The activity or the event-based gateway whose wait a timer ends.
+fn waiting_for_timer(ctx: &Ctx<'_>, event: ElementIndex) -> Option<ElementIndex> {
+    let is_race =
+        |it: &ElementIndex| matches!(ctx.element(*it).kind, ElementKind::EventBasedGateway { .. });
+    let mut sources =
+        ctx.element(event).incoming.iter().map(|it| ctx.model.definition().flow(*it).source);
+    let (catch, wait) = match &ctx.element(event).kind {
+        ElementKind::BoundaryEvent { host, catch, .. } => (catch, *host),
+        ElementKind::CatchEvent(catch) => (catch, sources.find(is_race)?),
+        _ => return None,
+    };
+    catch.triggers.iter().any(|it| matches!(it, Trigger::Timer(_))).then_some(wait)
 }
 
 fn site(ctx: &Ctx<'_>, spot: Spot) -> Site {

@@ -2,73 +2,103 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::ElementIndex;
+use bpmn::{Approval, ElementIndex, Mapping};
 
 use super::{is_field_of_draft, is_field_of_start};
 use crate::account::words::EVERY;
 use crate::account::{Point, by_people, called, can_reach, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
-use crate::instance::{DECISION, Holder, Instance, Transition, Visit};
+use crate::data::evaluate::DECISIONS;
+use crate::instance::{Change, DECISION, Holder, Instance, Transition, Visit};
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
 
 /// True if a node guards a variable.
 pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
-    let is_of_start = || {
-        if is_field_of_start(ctx.model, name) {
-            return true;
-        }
-        // A start may give the variable of a decision its first value.
-        if ctx.model.verdicts().contains(name) {
-            return false;
-        }
-        // The form of another engine says nothing about the start. Beside one's own, a start may bring more.
-        if has_own_form(ctx.model) && !is_beside_form(ctx, name) {
-            return false;
-        }
-        // A local variable of the same name says nothing about that of the process.
-        let is_local = ctx.state().variable_in(Instance::ROOT_REGION, name).is_none();
-        let changes = ctx.state().account().changes_since(0);
-        let changes =
-            changes.filter(|it| is_local || it.holder == Holder::Region(Instance::ROOT_REGION));
-        let mut writes = changes
-            .filter_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?)))
-            .peekable();
-        writes.peek().is_none_or(|(_, (_, then))| then.is_some())
-            || writes.any(|it| it.0.writer.as_ref().is_some_and(|it| it.is_submit))
-    };
-    // What the initiator enters in a task before the node, such as a draft, is her request too.
-    let is_of_request = || {
-        let until = ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at);
-        let mut names = locals::mapped_out_to(ctx.model, name).into_iter();
-        names.any(|it| is_entered_for_initiator(ctx, it, until) || is_filled_in_rework(ctx, it))
-            || is_prepared(ctx, node, name, until)
-    };
     let rules = rules_of(ctx, node);
-    let is_covered =
-        || rules.unguarded.iter().all(|it| it != name) && (is_of_start() || is_of_request());
-    rules.guarded.iter().any(|it| it == name || (it == EVERY && is_covered()))
+    let is_entered = || {
+        is_of_request(ctx, node, name)
+            || locals::mapped_out_to(ctx.model, name)
+                .into_iter()
+                .any(|it| is_filled_in_rework(ctx, it))
+            || is_prepared(ctx, node, name)
+    };
+    rules.guarded.iter().any(|it| it == name)
+        || (may_guard_all(rules, name) && is_entered())
         || locals::is_guarded_as_local(ctx, node, name)
 }
 
-/// True if a variable had a value when a node opened or was decided, and a person has written it at any time, as a buyer
-/// does with a price.
-fn is_prepared(ctx: &Ctx<'_>, node: ElementIndex, name: &str, until: u64) -> bool {
-    let writes = || {
-        ctx.state().account().changes_at(0).filter(|it| it.1.before.iter().any(|it| &*it.0 == name))
-    };
-    writes().next().filter(|_| !is_of_decisions(ctx, name)).is_some_and(|(at, change)| {
+/// True if some rules have `*`, and do not take a variable out of it.
+pub(in crate::account) fn may_guard_all(rules: &Approval, name: &str) -> bool {
+    rules.guarded.iter().any(|it| it == EVERY) && rules.unguarded.iter().all(|it| it != name)
+}
+
+/// True for what the initiator has brought: with the start, a new submit, or in a task before a node, such as a draft.
+pub(in crate::account) fn is_of_request(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let is_of_draft = |it| is_entered_for_initiator(ctx, it, opened_at(ctx, node));
+    is_of_start(ctx, name) || locals::mapped_out_to(ctx.model, name).into_iter().any(is_of_draft)
+}
+
+fn opened_at(ctx: &Ctx<'_>, node: ElementIndex) -> u64 {
+    ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at)
+}
+
+fn is_of_start(ctx: &Ctx<'_>, name: &str) -> bool {
+    if is_field_of_start(ctx.model, name) {
+        return true;
+    }
+    // A start may give the variable of a decision its first value.
+    if ctx.model.verdicts().contains(name) {
+        return false;
+    }
+    // The form of another engine says nothing about the start. Beside one's own, a start may bring more.
+    if has_own_form(ctx.model) && !is_beside_form(ctx, name) {
+        return false;
+    }
+    // A local variable of the same name says nothing about that of the process.
+    let is_local = ctx.state().variable_in(Instance::ROOT_REGION, name).is_none();
+    let changes = ctx.state().account().changes_since(0);
+    let changes =
+        changes.filter(|it| is_local || it.holder == Holder::Region(Instance::ROOT_REGION));
+    let mut writes =
+        changes.filter_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?))).peekable();
+    writes.peek().is_none_or(|(_, (_, then))| then.is_some())
+        || writes.any(|it| it.0.writer.as_ref().is_some_and(|it| it.is_submit))
+}
+
+/// True if a variable had a value when a node opened or was decided, and a person has entered one at any time, as a
+/// buyer does with a price.
+fn is_prepared(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let state = ctx.state();
+    let writes =
+        || state.account().changes_at(0).filter(|it| it.1.before.iter().any(|it| &*it.0 == name));
+    writes().next().filter(|_| !is_verdict(ctx, name)).is_some_and(|(at, change)| {
         let vote = change.writer.as_ref().map_or(at, |it| it.vote);
         let has_seen = |it: &Transition| it.element == node && it.revision >= vote;
-        (at < until || ctx.state().decisions().iter().any(has_seen))
-            && writes().any(|it| by_people::is_theirs(ctx, it.1, name))
+        let was_decided = || {
+            let mut standing = state.visits_that_stand().into_iter().flat_map(|it| &it.1.decided);
+            state.decisions().iter().any(has_seen) || standing.any(|it| has_seen(it))
+        };
+        (at < opened_at(ctx, node) || was_decided())
+            && writes().any(|it| is_entered(ctx, it.1, name))
     })
 }
 
+/// True for the change of a person, unless a mapping of their task has made it of their decision or of constants.
+fn is_entered(ctx: &Ctx<'_>, change: &Change, name: &str) -> bool {
+    let is_of_file = |it: &Mapping| {
+        let mut read = ctx.model.read_by_mappings(std::slice::from_ref(it));
+        it.target == [name] && read.all(|it| [DECISION, DECISIONS].contains(&&**it))
+    };
+    let task = change.writer.as_ref().and_then(|it| by_people::written_at(ctx, it));
+    by_people::is_theirs(ctx, change, name)
+        && !task.is_some_and(|it| ctx.element(it).extras().outputs.iter().any(is_of_file))
+}
+
 /// True for a variable in which each decision takes the place of the one before.
-fn is_of_decisions(ctx: &Ctx<'_>, name: &str) -> bool {
-    name == DECISION || ctx.model.verdicts().contains(name) || ctx.model.stands_for_decisions(name)
+fn is_verdict(ctx: &Ctx<'_>, name: &str) -> bool {
+    name == DECISION || ctx.model.verdicts().contains(name)
 }
 
 /// True for a variable of the process that a start could have brought, although it is no field.
@@ -96,7 +126,10 @@ pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, un
 fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
     let sent = ctx.state().account().request().and_then(|it| Some((it, *it.sent.get(name)?)));
     let counts = || {
-        is_field_of_draft(ctx, name) || (is_beside_form(ctx, name) && !is_of_decisions(ctx, name))
+        is_field_of_draft(ctx, name)
+            || (is_beside_form(ctx, name)
+                && !is_verdict(ctx, name)
+                && !ctx.model.stands_for_decisions(name))
     };
     let Some((request, sent)) = sent.filter(|_| counts()) else { return false };
     let visits = ctx.state().visits_that_stand();

@@ -40,6 +40,7 @@ impl Versions<'_> {
         terms(self.old, was, computes) != terms(self.new, is, computes)
             || asked_again.ne(handlers(new, is).map(Some))
             || guarded(self.old, was).iter().any(|it| !guarded(self.new, is).contains(it))
+            || unguarded(new, is).iter().any(|it| !unguarded(old, was).contains(it))
             || (self.old.on_reject(was) != OnReject::Line
                 && self.new.on_reject(is) == OnReject::Line)
             || old.element(was).extras().pays_for != new.element(is).extras().pays_for
@@ -137,6 +138,7 @@ fn of_task(file: &Definition, task: &UserTask) -> String {
     rules.deadlines.retain(|it| it.action != DeadlineAction::Remind);
     rules.copies.clear();
     rules.guarded.clear();
+    rules.unguarded.clear();
     let assigned = (&task.assignee, &task.candidate_users, &task.candidate_groups);
     let of_process = (&file.policies.words, file.policies.merge);
     words(&(assigned, rules, &task.verdict, &task.form, of_process))
@@ -167,4 +169,11 @@ fn guarded(model: &Model, node: ElementIndex) -> Vec<&str> {
         names.extend(file.form.iter().filter(|it| !it.later).map(|it| it.name.as_str()));
     }
     names
+}
+
+fn unguarded(file: &Definition, node: ElementIndex) -> &[String] {
+    match &file.element(node).kind {
+        ElementKind::UserTask(task) => &task.rules().unguarded,
+        _ => &[],
+    }
 }
