@@ -137,7 +137,26 @@ pub(super) fn is_named_below(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> b
     })
 }
 
+/// True if `guarded` names a variable or what is made of it, here or in a called process.
+pub(super) fn is_guarded_by_name(ctx: &Ctx<'_>, name: &str) -> bool {
+    is_so_anywhere(ctx, ctx.model, name, |model, name| {
+        model.made_of(name).iter().any(|it| model.guarded().contains(it))
+    })
+}
+
 fn is_named_from(ctx: &Ctx<'_>, model: &Model, name: &str) -> bool {
+    is_so_anywhere(ctx, model, name, |model, name| {
+        model.used_names().contains(name) || is_read_by_rule(model, name)
+    })
+}
+
+/// True if something holds for a variable in a process, or for what one that it calls gets of that.
+fn is_so_anywhere(
+    ctx: &Ctx<'_>,
+    model: &Model,
+    name: &str,
+    is_so: fn(&Model, &str) -> bool,
+) -> bool {
     is_any_reached(ctx, model, &name.to_owned(), |model, name, further| {
         for call in elements(model) {
             if let Some(called) = newest_called(ctx, model, call) {
@@ -145,7 +164,7 @@ fn is_named_from(ctx: &Ctx<'_>, model: &Model, name: &str) -> bool {
                     .extend(handed(model, call, name).into_iter().map(|it| (called.clone(), it)));
             }
         }
-        model.used_names().contains(name.as_str()) || is_read_by_rule(model, name)
+        is_so(model, name)
     })
 }
 

@@ -282,3 +282,91 @@ fn a_note_under_a_star_answers_no_refusal() {
         assert_eq!(after(process, &acts), wanted, "{clerk} {voter}");
     }
 }
+
+#[test]
+fn a_status_that_a_line_reads_answers_no_refusal_but_a_price_does() {
+    let process = "start s -> d\nuser d who=bob -> y\nxor y -> e [= status = \"drop\" or price = 0], a default
+        user a who=ann +guarded=* deadline=PT1H/pass -> x\nxor x -> d [= decision = \"reject\"], pay default";
+    for (change, pays) in [("$status=again", false), ("$price=500", true)] {
+        let acts = format!(
+            "complete d user=bob $status=new $price=900; complete a user=ann decision=reject; \
+             complete d user=bob {change}; wait 3600000"
+        );
+        assert_eq!(after(process, &acts) == "pay", pays, "{change}");
+    }
+}
+
+#[test]
+fn a_call_is_made_again_only_if_it_would_ask_somebody_new() {
+    let line = |read: &str| format!("xor x -> b [= {read} > 1000], e default");
+    let by_script = format!("{}\n{}", script("t", "gross", "amount * 2", "x"), line("gross"));
+    let by_line = format!("task t -> x\n{}", line("amount"));
+    let cfo = "user b who=cfo -> e";
+    for (threshold, high, first, then, wanted) in [
+        (by_script.as_str(), cfo, 400, 490, "pay"),
+        (&by_script, cfo, 400, 510, "c"),
+        (&by_line, cfo, 1500, 900, "pay"),
+        (&by_line, "task b -> e", 900, 1500, "pay"),
+        ("task t -> b", "user b who=cfo +autoSkip==amount~<~1000 -> e", 1500, 900, "pay"),
+    ] {
+        let mut family = Family::start(
+            &format!(
+                "start s -> q\nuser q who=buyer -> c\nCALL\nflow c -> m\nuser m who=max +guarded=amount -> pay\n{PAY}"
+            ),
+            &format!("start s -> l\nuser l who=lead -> t\n{threshold}\n{high}\nend e"),
+        );
+        family.caller(&format!("complete q user=buyer $amount={first}"));
+        family.child("complete l user=lead");
+        if first > 1000 {
+            family.child("complete b user=cfo");
+        }
+        family.caller(&format!("complete m user=max $amount={then}"));
+        assert_eq!(family.state(), wanted, "{threshold} {high} {then}");
+    }
+}
+
+#[test]
+fn a_level_that_a_threshold_sets_chooses_its_people_again() {
+    let levels = format!(
+        "start s -> x\nxor x -> hi [= amount > 1000], lo default\n{}\n{}",
+        script("hi", "level", "2", "y"),
+        script("lo", "level", "1", "y")
+    );
+    for chosen in [
+        "xor y -> b [= level > 1], z default\nuser b who=cfo -> z",
+        "xor y -> b\nuser b who=cfo +autoSkip==level~<~2 -> z",
+    ] {
+        for (member, amount, wanted) in
+            [(0, 9000, "b"), (1, 9000, "c"), (0, 200, "pay"), (1, 200, "pay")]
+        {
+            let own = format!("{levels}\n{chosen}\nxor z");
+            let first = if member == 0 { own.as_str() } else { "start s -> c\nCALL\nflow c" };
+            let mut family = Family::start(
+                &format!("{first} -> m\nuser m who=max +guarded=amount -> pay\n{PAY}"),
+                &format!("{own} -> e\nend e"),
+            );
+            family.caller(&format!("complete m user=max $amount={amount}"));
+            assert_eq!(family.state(), wanted, "{chosen} {member}");
+        }
+    }
+}
+
+#[test]
+fn a_worker_has_not_priced_what_a_guard_that_it_spared_gets_later() {
+    let process = |guarded: &str| {
+        format!(
+            "start s -> w\njob w -> x\nxor x -> c [= eur > 1000], m default
+            user c who=cfo +guarded={guarded} -> m\nuser m who=max +guarded=amount,freight -> pay"
+        )
+    };
+    let acts = "complete-job w $eur=100; complete m user=max $freight=9000";
+    says(&start(&process("amount,freight")).caller(acts), "FIELD_NOT_ALLOWED");
+    assert_eq!(after(&process("amount"), acts), "pay");
+    let quoted =
+        "start s -> w\njob w -> x\nxor x -> e [= in_stock], b default\nuser b who=buyer -> y
+        xor y -> c [= price > 1000], pay default\nuser c who=cfo +guarded=price -> pay";
+    assert_eq!(
+        after(quoted, "complete-job w $in_stock=false; complete b user=buyer $price=700"),
+        "pay"
+    );
+}

@@ -341,6 +341,11 @@ fn rules_and_lines_ahead_that_may_spare_somebody_are_named() {
         ),
         (old, and(&event.replace("go -> ve", "go keep -> p\njob p pays=true -> ve")), "vs"),
         (&timed("PT9H"), timed("PT1H"), "t"),
+        (
+            &with("who=cfo", "who=cfo +guarded=*"),
+            with("who=cfo", "who=cfo +guarded=* +unguarded=amount"),
+            "cfo",
+        ),
     ] {
         let told = warned(old, "start $amount=5000", &new);
         assert!(told.iter().any(|it| it.starts_with(&format!("{node}: "))), "{new}: {told:?}");

@@ -61,6 +61,9 @@ fn a_missing_confirmation_pays_nothing_again() {
             "receive w {ok} -> x\nxor x -> hand [= failed], e default\nboundary t on=w duration=PT1H -> hand"
         ),
         format!("events w -> ok, t\ncatch ok {ok} -> e\ncatch t duration=PT1H -> hand"),
+        format!(
+            "events w -> ok, t\ncatch ok {ok} -> e\ncatch t duration=PT1H -> x\nxor x -> hand [= true], e default"
+        ),
         "user w who=bob -> e\nboundary t on=w duration=PT1H -> hand".to_owned(),
     ] {
         for (item, wanted) in [("", PAID), ("paysFor=amount", "hand")] {
@@ -107,5 +110,34 @@ fn a_refund_that_somebody_has_refused_does_not_count_whatever_follows() {
         family.caller("complete a user=ann");
         says(&family.state(), if is_refunded { "pay" } else { PAID });
         assert_eq!(family.state() == "pay", is_refunded);
+    }
+}
+
+#[test]
+fn a_reminder_or_a_deputy_does_not_make_the_balance_a_second_payment() {
+    for (late, acts) in [
+        ("job d -> w", "complete-job d; complete w user=bob $balance=5"),
+        ("user d assignee=deputy -> x", "complete d user=deputy $balance=5"),
+    ] {
+        let mut family = start(&format!(
+            "job pay pays=true -> w\nuser w assignee=bob -> x\nboundary t on=w duration=PT1H -> d\n{late}
+            xor x -> rest [= balance > 0], e default\njob rest pays=true -> e"
+        ));
+        family.caller(&format!("complete-job pay; wait 3600000; {acts}"));
+        assert_eq!(family.state(), "rest", "{late}");
+    }
+}
+
+#[test]
+fn a_clerk_behind_a_missing_confirmation_frees_no_second_payment() {
+    for wait in [
+        "events w -> ok, t\ncatch ok message=ok key==1 -> e\ncatch t duration=PT1H -> d",
+        "receive w message=ok key==1 -> x\nxor x -> again [= failed], e default\nboundary t on=w duration=PT1H -> d",
+    ] {
+        let mut family = start(&format!(
+            "job pay pays=true -> w\n{wait}\nuser d assignee=clerk -> again\njob again pays=true -> e"
+        ));
+        family.caller("complete-job pay; wait 3600000; complete d user=clerk");
+        says(&family.state(), PAID);
     }
 }

@@ -1,15 +1,15 @@
 //! A called process has chosen its approvers by the values of its time. Before a payment, a guarded change chooses
 //! again, as it does at the caller's own gateways.
 
-use bpmn::ElementIndex;
 use expr::Value;
 
-use super::{gets_as_it_is, handed, has_payment_behind};
-use crate::account::{Point, called, can_reach, choices, rests, way};
-use crate::back::Spot;
+use super::{handed, has_payment_behind, outer_name};
+use crate::account::choices::{self, LeftOut};
+use crate::account::{called, way};
+use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate;
+use crate::data::{computed, evaluate};
 use crate::instance::Visit;
 use crate::key::LocalId;
 
@@ -27,47 +27,57 @@ pub(in crate::account) fn would_ask_others(
         && turns_below(ctx, visit, name, Some(now))
 }
 
-/// `value` is None if nobody knows what a mapping or a script would make of it.
+/// `value` is None if nobody knows what a mapping would make of it.
 fn turns_below(ctx: &Ctx<'_>, visit: &Visit, name: &str, value: Option<&Value>) -> bool {
     let turns = |there: &Ctx<'_>, own: &String| {
-        let value = value.filter(|_| own == name && gets_as_it_is(ctx.model, visit.element, name));
-        let made = there.model.made_of(own);
-        made.iter().any(|it| turns_in(there, it, value.filter(|_| it == own)))
+        let value = value.filter(|_| outer_name(ctx.model, visit.element, own) == Some(name));
+        turns_in(there, own, value)
     };
     let names = handed(ctx.model, visit.element, name);
     let read = |there: &Ctx<'_>| names.iter().any(|it| turns(there, it));
     visit.called.iter().any(|it| called::inside(ctx, *it, read) == Some(true))
 }
 
+/// Follows a new value along the way of an instance, through its scripts and tables.
 fn turns_in(ctx: &Ctx<'_>, name: &str, value: Option<&Value>) -> bool {
-    let (state, choosers) = (ctx.state(), ctx.model.choosing_by(name));
-    way::current(ctx.model.definition(), state, None).into_iter().any(|spot| {
-        let visit = spot.visit(state);
-        turns_below(ctx, visit, name, value)
-            || (choosers.contains(&visit.element)
-                && !rests::is_script(&ctx.element(visit.element).kind)
-                && has_people_from(ctx, visit.element)
-                && value.is_none_or(|it| {
-                    would_turn(ctx, spot, &Variables::from([(name.into(), it.clone())]))
-                }))
+    let (state, made) = (ctx.state(), ctx.model.made_of(name));
+    let mut known = Variables::from_iter(value.map(|it| (name.into(), it.clone())));
+    let mut way = way::current(ctx.model.definition(), state, None);
+    way.sort_by_key(|it| (it.visit(state).gave, it.branch, it.index));
+    way.into_iter().any(|spot| {
+        let (visit, element) = (spot.visit(state), spot.visit(state).element);
+        if let Some(anew) = computed::anew(ctx, spot.branch, element, &known)
+            && made.iter().all(|it| !anew.read.contains(&**it) || known.contains_key(&**it))
+        {
+            known.extend(anew.gives.into_iter().flatten().filter(|it| made.contains(&*it.0)));
+        }
+        let read =
+            Vec::from_iter(made.iter().filter(|it| ctx.model.choosing_by(it).contains(&element)));
+        let is_known = read.iter().all(|it| known.contains_key(&***it));
+        made.iter().any(|it| turns_below(ctx, visit, it, known.get(&**it)))
+            || (!read.is_empty() && would_ask(ctx, spot, is_known.then_some(&known)))
     })
 }
 
-/// True if the lines or the people of a visit would differ with these values.
-fn would_turn(ctx: &Ctx<'_>, spot: Spot, new: &Variables) -> bool {
+/// True if the lines, the skip or the rules of a visit would bring in other people with these values, or with unknown ones.
+fn would_ask(ctx: &Ctx<'_>, spot: Spot, new: Option<&Variables>) -> bool {
     let visit = spot.visit(ctx.state());
-    let has_other_lines = visit.decision.iter().any(|it| {
-        let inputs = Variables::from_iter(it.inputs.clone().into_iter().chain(new.clone()));
-        !choices::would_take(ctx, spot.branch, visit, Some(&inputs)).is_empty()
+    let inputs = visit.decision.as_ref().zip(new).map(|(choice, new)| {
+        Variables::from_iter(choice.inputs.clone().into_iter().chain(new.clone()))
     });
-    has_other_lines
-        || ctx.model.asks_at(visit.element).any(|it| {
-            let with = |values| evaluate::value_with(ctx, spot.branch, it, values).ok();
-            with(new) != with(&Variables::new())
-        })
-}
-
-fn has_people_from(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    let ahead = can_reach(ctx.model.definition(), [Point::In(element)], None);
-    ahead.into_iter().any(|it| choices::asks_people(ctx, it.element()))
+    let flows = choices::would_take(ctx, spot.branch, visit, inputs.as_ref());
+    let left_out = LeftOut::by_lines(ctx, visit, &flows);
+    let skips = [
+        rules_of(ctx, visit.element).auto_skip.as_ref(),
+        ctx.element(visit.element).extras().skip.as_ref(),
+    ];
+    let brings_others = |asked| {
+        let with = |values: &Variables| evaluate::value_with(ctx, spot.branch, asked, values).ok();
+        let (now, then) = (new.and_then(with), with(&Variables::new()));
+        let is_spared = skips.contains(&Some(asked)) && now == Some(Value::Bool(true));
+        now.is_none() || (now != then && !is_spared)
+    };
+    left_out.chosen(ctx).any(|it| choices::asks_people(ctx, it))
+        || (choices::asks_people(ctx, visit.element)
+            && ctx.model.asks_at(visit.element).any(brings_others))
 }

@@ -150,7 +150,16 @@ impl LeftOut {
     }
 
     pub(in crate::account) fn asks_before_payment(&self, ctx: &Ctx<'_>) -> bool {
-        self.near.iter().any(|it| asks_before_payment(ctx, *it))
+        self.chosen(ctx).any(|it| asks_before_payment(ctx, it))
+    }
+
+    /// Those on the other way, and those whom its results may choose.
+    pub(in crate::account) fn chosen(&self, ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
+        let by_result = self.far.iter().filter(|it| {
+            is_chosen_by_result(ctx, **it)
+                || ctx.model.asks_at(**it).any(|it| reads_result(ctx, it))
+        });
+        self.near.iter().chain(by_result).copied()
     }
 
     /// True if a change of a variable concerns people here, or if it is guarded and the other way refuses the

@@ -14,11 +14,13 @@ use super::results::has_later_visit;
 use super::stale::{Made, Stale, Values};
 use super::{Step, Walk, began_at, opened_after};
 use crate::account::choices::{self, LeftOut};
-use crate::account::{Point, calls, refusals, rests};
+use crate::account::{Point, calls, can_reach, refusals, rests};
+use crate::back::rules_of;
 use crate::command::Variables;
+use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
-use crate::instance::{DECISION, Doer};
+use crate::instance::{DECISION, Doer, Visit};
 
 impl Walk<'_, '_> {
     /// The answer of a worker, which may depend on all that it saw.
@@ -34,7 +36,9 @@ impl Walk<'_, '_> {
         }
         let answered = record.iter().flat_map(|it| &it.answered);
         // What it has changed itself is no news to it.
-        let mut seen = self.seen(step, record.map_or(step.at, |it| it.read_at));
+        let counts = |it: &rests::Changed| it.was_set() || was_awaited(ctx, step.visit, &it.name);
+        let read_at = record.map_or(step.at, |it| it.read_at);
+        let mut seen = self.with_changes(self.values.clone(), step, read_at, counts);
         seen.set(self.seen(step, step.at).of(answered.clone()));
         let differing = seen.differing(ctx.state(), step.spot.branch).map(|it| it.0);
         let Some(cause) = seen.cause(differing.chain(seen.sources())) else {
@@ -309,6 +313,32 @@ impl Walk<'_, '_> {
             self.judge(step, Some(cause.unknown()), &left_out);
         }
     }
+}
+
+/// True if a variable got its first value only after one of its guards had opened, and the flow has gone past another behind
+/// a worker. The worker has then answered for a request that lacked it.
+fn was_awaited(ctx: &Ctx<'_>, worker: &Visit, name: &str) -> bool {
+    let behind = |from| can_reach(ctx.model.definition(), [Point::Out(from)], Some(worker.element));
+    let is_passed = |task: ElementIndex| {
+        let ahead = behind(task);
+        ctx.state().visits_that_stand().into_iter().any(|(_, it)| {
+            it.gave > worker.gave
+                && ahead.contains(&Point::In(it.element))
+                && !behind(it.element).contains(&Point::In(task))
+        })
+    };
+    let guards = Vec::from_iter(choices::all(ctx).filter(|task| {
+        let rules = rules_of(ctx, *task);
+        rules.guarded.iter().any(|it| it == name)
+            || (rests::may_guard_all(rules, name) && rests::is_field_of_start(ctx.model, name))
+    }));
+    let opening = |task: &ElementIndex| ctx.state().account().opening(*task);
+    guards.iter().filter_map(opening).any(|it| it.at < ctx.state().changed_at(name))
+        && guards.iter().any(|task| {
+            ctx.state().visits(*task) == 0
+                && behind(worker.element).contains(&Point::In(*task))
+                && is_passed(*task)
+        })
 }
 
 fn triggers(event: &Element) -> &[Trigger] {

@@ -41,10 +41,14 @@ pub(crate) fn is_same_request(
 }
 
 /// True if a change of a variable could answer the refusal of a guard. `*` covers notes too, so of what others than the
-/// initiator enter, only what the file names can.
+/// initiator enter, only what a guard names can, or a number or list that the file reads.
 pub(crate) fn could_answer(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let value = ctx.state().variable(Instance::ROOT_BRANCH, name);
+    let is_figure = matches!(value, Some(Value::Number(_) | Value::List(_)));
     choices::concerns(ctx, node, name, false)
-        && (rests::is_of_request(ctx, node, name) || calls::is_named_in(ctx, name))
+        && (rests::is_of_request(ctx, node, name)
+            || calls::is_guarded_by_name(ctx, name)
+            || (is_figure && calls::is_named_in(ctx, name)))
 }
 
 /// True for a variable from which an activity around a node takes what that guards.

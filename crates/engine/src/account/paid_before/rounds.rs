@@ -249,19 +249,32 @@ fn happens_to(ctx: &Ctx<'_>, event: ElementIndex, step: ElementIndex) -> bool {
 }
 
 /// The revision of the last timeout on the way of a branch, if its step could have been left out without that. What did
-/// not come in time may be the confirmation of a payment.
+/// not come in time may be the confirmation of a payment. A reminder that leads back to the wait is no such timeout, nor is a
+/// deputy who has the choice that the wait would have brought.
 fn timeout_before(ctx: &Ctx<'_>, branch: LocalId, way: &[Spot]) -> Option<u64> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let step = state.branch(branch).path.last()?.element;
-    let is_needed = |visit: &&Visit| {
-        waiting_for_timer(ctx, visit.element).is_some_and(|wait| {
-            match choices::is_approver(ctx, wait) {
-                true => !can_reach(definition, [Point::Out(wait)], None).contains(&Point::In(step)),
-                false => can_approve(definition, Point::Out(wait), Some(step)),
-            }
-        })
+    let visits = || way.iter().map(|it| it.visit(state));
+    let is_needed = |timer: &&Visit| {
+        let Some(wait) = waiting_for_timer(ctx, timer.element) else { return false };
+        let later = || {
+            visits()
+                .filter(|it| it.gave >= timer.gave && (it.left == 0 || it.left > timer.gave))
+                .map(|it| it.element)
+        };
+        if later().any(|it| it == wait) {
+            return false;
+        }
+        let exits = ctx.element(wait).outgoing.iter().map(|it| definition.flow(*it).target);
+        let in_time = exits.filter(|it| *it != timer.element).map(Point::In);
+        let may_leave_out = |from| can_approve(definition, Point::Out(from), Some(step));
+        let is_deputy = |it| it != step && choices::asks_people(ctx, it) && may_leave_out(it);
+        match choices::is_approver(ctx, wait) || later().any(is_deputy) {
+            true => !can_reach(definition, in_time, None).contains(&Point::In(step)),
+            false => may_leave_out(wait),
+        }
     };
-    way.iter().map(|it| it.visit(state)).filter(is_needed).map(|it| it.gave).max()
+    visits().filter(is_needed).map(|it| it.gave).max()
 }
 
 /// The activity or the event-based gateway whose wait a timer ends.
