@@ -158,10 +158,11 @@ fn is_so_anywhere(
     is_so: fn(&Model, &str) -> bool,
 ) -> bool {
     is_any_reached(ctx, model, &name.to_owned(), |model, name, further| {
+        let made = model.made_of(name);
         for call in elements(model) {
             if let Some(called) = newest_called(ctx, model, call) {
-                further
-                    .extend(handed(model, call, name).into_iter().map(|it| (called.clone(), it)));
+                let names = made.iter().flat_map(|it| handed(model, call, it));
+                further.extend(names.map(|it| (called.clone(), it)));
             }
         }
         is_so(model, name)
@@ -255,16 +256,23 @@ pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bo
     is_any_guarded(ctx, &called, (names.collect(), false), &mut BTreeSet::new())
 }
 
-/// True if a variable counts for a call even while it has no value: it is a field of either start, or the called
-/// process awaits it.
+/// True if a variable counts for a call even while it has no value: it belongs to the request, or a process at any
+/// depth awaits it.
 pub(super) fn expects(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     let model = process_of(ctx, call).and_then(|it| ctx.library.model(&it));
-    rests::is_field_of_start(ctx.model, name)
-        || model.is_some_and(|it| {
-            let is_named =
-                |name: &String| it.heeds_first_value(name) || rests::is_field_of_start(&it, name);
-            handed(ctx.model, call, name).iter().any(is_named)
+    let awaits =
+        |it: &Model, name: &str| it.heeds_first_value(name) || rests::is_field_of_start(it, name);
+    rests::is_of_request_at_call(ctx, call, name)
+        || model.is_some_and(|model| {
+            handed(ctx.model, call, name).iter().any(|it| is_so_anywhere(ctx, &model, it, awaits))
         })
+}
+
+/// True if a called process awaits a variable from outside, or what this one makes of it.
+pub(super) fn is_awaited_below(ctx: &Ctx<'_>, name: &str) -> bool {
+    ctx.model.has_calls()
+        && !computed(ctx).contains(name)
+        && is_so_anywhere(ctx, ctx.model, name, Model::heeds_first_value)
 }
 
 /// The variables that have other values in this instance than were approved in a caller. The caller
@@ -456,13 +464,15 @@ pub(super) fn approved_outside(
     names
 }
 
-/// The variables that a branch sees, the fields of the start that were left empty, and whatever a node guards by name.
+/// The variables that a branch sees, the fields of the request that were left empty, and what a node guards by name.
 fn at_stake(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<Arc<str>> {
     let fields = ctx.model.definition().form.iter().filter(|it| !it.later);
     let seen = ctx.state().variables_seen(branch).into_keys();
     let named = ctx.model.guarded().iter().filter(|it| *it != EVERY);
     let own = seen.chain(fields.map(|it| &it.name).chain(named).map(|it| it.as_str().into()));
-    own.chain(left_empty_in_calls(ctx)).collect()
+    own.chain(left_empty_in_calls(ctx))
+        .chain(rests::offered(ctx).into_iter().map(Arc::from))
+        .collect()
 }
 
 /// Those that had no value in the last instance of a finished call with guards.

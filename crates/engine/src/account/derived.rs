@@ -145,8 +145,13 @@ fn is_written_back(ctx: &Ctx<'_>, step: Step<'_>, name: &str, cause: &Stale) -> 
     })
 }
 
-/// True for a variable whose first value is a change too: the process awaits it, or the start has left its field empty.
+/// True for a variable whose first value is a change too, here or for a called process.
 pub(super) fn is_expected(ctx: &Ctx<'_>, name: &str) -> bool {
+    is_expected_here(ctx, name) || calls::is_awaited_below(ctx, name)
+}
+
+/// True if the process itself awaits a variable, or the start has left its field empty.
+pub(super) fn is_expected_here(ctx: &Ctx<'_>, name: &str) -> bool {
     ctx.model.heeds_first_value(name) || ctx.model.field(name).is_some_and(|it| !it.later)
 }
 

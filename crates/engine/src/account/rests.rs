@@ -6,6 +6,7 @@
 
 mod comparison;
 mod guarded;
+mod offered;
 pub(crate) mod her_values;
 mod last_found;
 pub(super) mod turned;
@@ -19,9 +20,10 @@ use expr::Value;
 pub(crate) use self::comparison::{Changed, changed};
 pub(crate) use self::guarded::guards;
 pub(super) use self::guarded::{
-    guards_source_of, is_entered_for_initiator, is_of_request, may_guard_all,
+    guards_source_of, is_entered_for_initiator, is_of_request, is_of_request_at_call, may_guard_all,
 };
 pub(crate) use self::last_found::LastFound;
+pub(super) use self::offered::offered;
 use super::words::{EVERY, is_approval};
 use super::{
     Entry, LateChange, Point, called, calls, can_approve, choices, copies, derived, handed_in,
@@ -341,7 +343,6 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
         called::had_approved(ctx, visit, &it.name)
             || (is_whole && calls::rests_on(ctx, node, &it.name, it.is_by_submit))
             || (is_whole && called::was_approved_in_another_process(ctx, node, &it.name))
-            || calls::would_ask_others(ctx, branch, visit, &it.name)
     };
     // What was not there before counts if it is expected, and has not set it itself.
     let is_later = |it: &Changed| {
@@ -357,6 +358,8 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
         let is_of_others = is_later(it) || is_at(state, branch, node);
         let was_there = it.was_set() || (is_of_others && calls::expects(ctx, node, &it.name));
         (was_there && concerns(it))
+            || ((it.was_set() || is_of_others)
+                && calls::would_ask_others(ctx, branch, visit, &it.name))
             || (is_later(it) && calls::hands_back_guarded(ctx, visit, &it.name))
     });
     // A new call must not come before the news that this one was refused.

@@ -370,3 +370,11 @@ fn a_worker_has_not_priced_what_a_guard_that_it_spared_gets_later() {
         "pay"
     );
 }
+
+#[test]
+fn a_lower_value_goes_on_if_the_job_that_it_would_spare_chooses_nobody() {
+    let process = "start s -> q\nuser q who=buyer -> x\nxor x -> w [= amount > 1000], m default\njob w -> m
+        user m who=max +guarded=amount -> y\nxor y -> b [= foreign], pay default\nuser b assignee==boss -> pay";
+    let acts = "complete q user=buyer $amount=2000 $foreign=false $boss=law; complete-job w; complete m user=max $amount=900";
+    assert_eq!(after(process, acts), "pay");
+}

@@ -58,6 +58,7 @@ mod unknown_values;
 mod other_choosers;
 mod turned_choices;
 mod rounds_and_calls;
+mod first_values;
 mod flags_and_copies;
 mod recounts;
 mod rework_loops;

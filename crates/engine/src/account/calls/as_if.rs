@@ -66,7 +66,7 @@ fn sources(ctx: &Ctx<'_>, caller: &Ctx<'_>, call: &Activity, change: &Changed) -
         is_empty(change.old())
             && is_empty(state.variable(call.branch, name))
             && (model.field(name).is_some()
-                || derived::is_expected(caller, name)
+                || derived::is_expected_here(caller, name)
                 || super::left_empty_in_calls(caller).iter().any(|it| **it == **name))
     });
     seen.map(|it| it.0).chain(first.map(Into::into)).map(|it| (it, now.clone())).collect()

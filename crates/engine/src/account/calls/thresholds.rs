@@ -77,7 +77,7 @@ fn would_ask(ctx: &Ctx<'_>, spot: Spot, new: Option<&Variables>) -> bool {
         let is_spared = skips.contains(&Some(asked)) && now == Some(Value::Bool(true));
         now.is_none() || (now != then && !is_spared)
     };
-    left_out.chosen(ctx).any(|it| choices::asks_people(ctx, it))
+    left_out.chosen(ctx).into_iter().any(|it| choices::asks_people(ctx, it))
         || (choices::asks_people(ctx, visit.element)
             && ctx.model.asks_at(visit.element).any(brings_others))
 }

@@ -8,10 +8,11 @@ use bpmn::{Element, ElementIndex, ElementKind, Expression, FlowIndex, Text, Thro
 use super::{all, asks_before_payment, choice_of, concerns, is_guarded, is_guarded_here_or_above};
 use crate::account::interrupted::{self, left_behind};
 use crate::account::{Point, calls, can_approve, can_reach, goes_out, has_effect, refusals, way};
+use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{DECISION, Visit};
+use crate::instance::{DECISION, Instance, Visit};
 use crate::model;
 
 /// The elements that a choice has left out.
@@ -23,6 +24,8 @@ pub(in crate::account) struct LeftOut {
     /// If either way sets variables or throws something, later choices may differ too. Then these are all others
     /// that the flow could have come to, and those whose people or runs are chosen by a variable.
     far: Vec<ElementIndex>,
+    /// Those that lie on only one of the ways, and were passed or left out.
+    apart: Vec<ElementIndex>,
     /// True if a refusal is among them, or if the other way does not lead to work that is still to go out.
     refuses: bool,
     /// True if only one of the ways computes something that goes into what is guarded behind both.
@@ -133,11 +136,14 @@ impl LeftOut {
         };
         let refuses = near.iter().any(is_refusal)
             || own.difference(&other).any(is_still_to_go_out)
-            || far.iter().any(|it| is_refusal(it) && is_chosen_by_result(ctx, *it));
+            || far
+                .iter()
+                .any(|it| is_refusal(it) && is_behind_line(ctx, *it, |it| reads_result(ctx, it)));
         let apart = own.difference(&other).filter(|it| passed.contains(it)).chain(&near);
-        let feeds_guard = is_guarded_result(ctx, apart.copied(), &other);
+        let apart = Vec::from_iter(apart.copied());
+        let feeds_guard = is_guarded_result(ctx, apart.iter().copied(), &other);
         let [near, far] = [near, far].map(Vec::from_iter);
-        Self { near, far, refuses, feeds_guard }
+        Self { near, far, apart, refuses, feeds_guard }
     }
 
     /// True if a task on the other way guards what a script or a mapping makes. Any variable may go into that.
@@ -150,16 +156,31 @@ impl LeftOut {
     }
 
     pub(in crate::account) fn asks_before_payment(&self, ctx: &Ctx<'_>) -> bool {
-        self.chosen(ctx).any(|it| asks_before_payment(ctx, it))
+        self.chosen(ctx).into_iter().any(|it| asks_before_payment(ctx, it))
     }
 
-    /// Those on the other way, and those whom its results may choose.
-    pub(in crate::account) fn chosen(&self, ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
-        let by_result = self.far.iter().filter(|it| {
-            is_chosen_by_result(ctx, **it)
-                || ctx.model.asks_at(**it).any(|it| reads_result(ctx, it))
-        });
-        self.near.iter().chain(by_result).copied()
+    /// Those on the other way, and those whom a result of either way may choose. A worker on the other way may set any
+    /// variable outside the form that has no value.
+    pub(in crate::account) fn chosen(&self, ctx: &Ctx<'_>) -> Vec<ElementIndex> {
+        let results = self.apart.iter().flat_map(|it| model::results(ctx.element(*it)));
+        let made = BTreeSet::from_iter(results.flat_map(|it| ctx.model.made_of(it)));
+        let has_worker = self.near.iter().any(|it| computed::has_worker(ctx.element(*it)));
+        let is_unset = |name: &str| {
+            ctx.state().variable(Instance::ROOT_BRANCH, name).is_none()
+                && ctx.model.field(name).is_none()
+                && ![DECISION, DECISIONS].contains(&name)
+        };
+        let reads = |it: &Expression| {
+            ctx.model.read_by(it).any(|it| made.contains(&**it) || (has_worker && is_unset(it)))
+        };
+        let is_chosen = |at: &&ElementIndex| {
+            let mut visits = ctx.state().visits_that_stand().into_iter();
+            let has_decided = visits.any(|(_, it)| it.element == **at && !it.decided.is_empty());
+            let skip = rules_of(ctx, **at).auto_skip.as_ref().filter(|_| has_decided);
+            ctx.model.asks_at(**at).any(|it| Some(it) != skip && reads(it))
+                || (!has_decided && is_behind_line(ctx, **at, reads))
+        };
+        Vec::from_iter(self.near.iter().chain(self.far.iter().filter(is_chosen)).copied())
     }
 
     /// True if a change of a variable concerns people here, or if it is guarded and the other way refuses the
@@ -265,13 +286,14 @@ fn reads_result(ctx: &Ctx<'_>, expression: &Expression) -> bool {
     ctx.model.read_by(expression).any(is_result)
 }
 
-/// True if such an expression is among the lines that can lead to an element.
-fn is_chosen_by_result(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+/// True if a condition that counts is among the lines that can lead to an element.
+fn is_behind_line(
+    ctx: &Ctx<'_>,
+    element: ElementIndex,
+    counts: impl Fn(&Expression) -> bool,
+) -> bool {
     let definition = ctx.model.definition();
-    let lines = definition
-        .flows
-        .iter()
-        .filter(|it| it.condition.as_ref().is_some_and(|it| reads_result(ctx, it)));
+    let lines = definition.flows.iter().filter(|it| it.condition.as_ref().is_some_and(&counts));
     let from = lines.map(|it| Point::Out(it.source));
     can_reach(definition, from, None).contains(&Point::In(element))
 }

@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 
 use bpmn::{Approval, ElementIndex, Mapping};
 
+use super::offered::offered_by_callers;
 use super::{is_field_of_draft, is_field_of_start};
 use crate::account::words::EVERY;
-use crate::account::{Point, by_people, called, can_reach, locals};
+use crate::account::{Point, by_people, called, calls, can_reach, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
 use crate::instance::{Change, DECISION, Holder, Instance, Transition, Visit};
+use crate::key::Key;
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
 
@@ -37,7 +39,30 @@ pub(in crate::account) fn may_guard_all(rules: &Approval, name: &str) -> bool {
 /// True for what the initiator has brought: with the start, a new submit, or in a task before a node, such as a draft.
 pub(in crate::account) fn is_of_request(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let is_of_draft = |it| is_entered_for_initiator(ctx, it, opened_at(ctx, node));
-    is_of_start(ctx, name) || locals::mapped_out_to(ctx.model, name).into_iter().any(is_of_draft)
+    is_of_start(ctx, name)
+        || locals::mapped_out_to(ctx.model, name).into_iter().any(is_of_draft)
+        || offered_by_callers(ctx).contains(name)
+}
+
+/// True for a variable of the request that a call has got, or would have got if the initiator had filled it in by then.
+pub(in crate::account) fn is_of_request_at_call(
+    ctx: &Ctx<'_>,
+    call: ElementIndex,
+    name: &str,
+) -> bool {
+    let is_offered_inside = |(at, child): (ElementIndex, Key)| {
+        let is_hers = |there: &Ctx<'_>| {
+            calls::handed(ctx.model, call, name)
+                .iter()
+                .any(|it| is_entered_for_initiator(there, it, u64::MAX))
+        };
+        at == call && called::inside(ctx, child, is_hers) == Some(true)
+    };
+    is_field_of_start(ctx.model, name)
+        || is_entered_for_initiator(ctx, name, opened_at(ctx, call))
+        || is_filled_in_rework(ctx, name)
+        || offered_by_callers(ctx).contains(name)
+        || called::finished(ctx.state()).into_iter().any(is_offered_inside)
 }
 
 fn opened_at(ctx: &Ctx<'_>, node: ElementIndex) -> u64 {
