@@ -262,7 +262,7 @@ pub(super) fn expects(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     let model = process_of(ctx, call).and_then(|it| ctx.library.model(&it));
     let awaits =
         |it: &Model, name: &str| it.heeds_first_value(name) || rests::is_field_of_start(it, name);
-    rests::is_of_request_at_call(ctx, call, name)
+    rests::was_offered_before(ctx, call, name)
         || model.is_some_and(|model| {
             handed(ctx.model, call, name).iter().any(|it| is_so_anywhere(ctx, &model, it, awaits))
         })
@@ -464,15 +464,13 @@ pub(super) fn approved_outside(
     names
 }
 
-/// The variables that a branch sees, the fields of the request that were left empty, and what a node guards by name.
+/// The variables that a branch sees, the fields of the start that were left empty, and whatever a node guards by name.
 fn at_stake(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<Arc<str>> {
     let fields = ctx.model.definition().form.iter().filter(|it| !it.later);
     let seen = ctx.state().variables_seen(branch).into_keys();
     let named = ctx.model.guarded().iter().filter(|it| *it != EVERY);
     let own = seen.chain(fields.map(|it| &it.name).chain(named).map(|it| it.as_str().into()));
-    own.chain(left_empty_in_calls(ctx))
-        .chain(rests::offered(ctx).into_iter().map(Arc::from))
-        .collect()
+    own.chain(left_empty_in_calls(ctx)).collect()
 }
 
 /// Those that had no value in the last instance of a finished call with guards.
@@ -508,6 +506,7 @@ fn approved_at(
 ) -> BTreeSet<String> {
     let (state, mut names) = (ctx.state(), BTreeSet::new());
     let seen = at_stake(ctx, to.unwrap_or(Instance::ROOT_BRANCH));
+    let offered = Vec::from_iter(rests::offered(ctx).into_iter().map(Arc::<str>::from));
     for spot in way::current(ctx.model.definition(), state, to) {
         let visit = spot.visit(state);
         // A call that is made again decides anew.
@@ -532,7 +531,8 @@ fn approved_at(
                         && rests_on(ctx, visit.element, name, is_by_submit))
             }
         };
-        let mut guarded = seen.iter().filter(guards).peekable();
+        let empty = offered.iter().filter(|it| rests::was_offered_before(ctx, visit.element, it));
+        let mut guarded = seen.iter().chain(empty).filter(guards).peekable();
         if guarded.peek().is_some() && counts(visit.element) {
             names.extend(guarded.map(ToString::to_string));
         }

@@ -20,7 +20,7 @@ use expr::Value;
 pub(crate) use self::comparison::{Changed, changed};
 pub(crate) use self::guarded::guards;
 pub(super) use self::guarded::{
-    guards_source_of, is_entered_for_initiator, is_of_request, is_of_request_at_call, may_guard_all,
+    guards_source_of, is_entered_for_initiator, is_of_request, may_guard_all, was_offered_before,
 };
 pub(crate) use self::last_found::LastFound;
 pub(super) use self::offered::offered;

@@ -87,8 +87,8 @@ fn a_called_process_enters_the_value_whose_lack_has_called_it() {
     assert_eq!(family.state(), "pay");
 }
 
-/// True if the payment goes out after her draft, the approval and the entry of a clerk. The steps of a range lie in a call.
-fn pays((form, offered): (&str, &str), called: Range<usize>, entry: &str) -> bool {
+/// True if the payment goes out after her task, the approval and the entry of a clerk. The steps of a range lie in a call.
+fn pays((form, offered): (&str, &str), is_draft: bool, called: Range<usize>, entry: &str) -> bool {
     let draft = format!("user d assignee=ines {offered}");
     let mut own = vec![
         ("d", draft.as_str()),
@@ -96,13 +96,17 @@ fn pays((form, offered): (&str, &str), called: Range<usize>, entry: &str) -> boo
         ("k", "user k assignee=clerk"),
         ("pay", "job pay pays=true"),
     ];
+    let mut acts = ["d user=ines", "a user=cfo", &format!("k user=clerk {entry}")];
+    if !is_draft {
+        own.swap(0, 1);
+        acts.swap(0, 1);
+    }
     let inner = Vec::from_iter(own.splice(called.clone(), [("c", "CALL\nflow c")]));
     let row = |steps: Vec<(&str, &str)>| {
         let lines = steps.iter().map(|(id, line)| format!(" -> {id}\n{line}"));
         format!("start s{} -> e\nend e", String::from_iter(lines))
     };
     let mut family = Family::start(&format!("{form}\n{}", row(own)), &row(inner));
-    let acts = ["d user=ines", "a user=cfo", &format!("k user=clerk {entry}")];
     for (at, act) in acts.iter().enumerate() {
         family.run(usize::from(called.contains(&at)), &format!("complete {act}"));
     }
@@ -116,8 +120,14 @@ fn a_star_guards_a_field_that_she_has_left_empty_wherever_the_steps_lie() {
         <form:field name='amount' type='number'/><form:field name='iban' type='text'/></form:fields></extensionElements>";
     for fields in [("", "field=amount:write,iban:write"), (form, "")] {
         for called in (0..4).flat_map(|first| (first + 1..=4).map(move |end| first..end)) {
-            assert!(!pays(fields, called.clone(), "$iban=X"), "{fields:?} {called:?}");
-            assert!(pays(fields, called.clone(), ""), "{fields:?} {called:?}");
+            assert!(!pays(fields, true, called.clone(), "$iban=X"), "{fields:?} {called:?}");
+            assert!(pays(fields, true, called.clone(), ""), "{fields:?} {called:?}");
+            let is_offered_later = fields.0.is_empty();
+            assert_eq!(
+                pays(fields, false, called.clone(), "$iban=X"),
+                is_offered_later,
+                "{called:?}"
+            );
         }
     }
 }

@@ -378,3 +378,17 @@ fn a_lower_value_goes_on_if_the_job_that_it_would_spare_chooses_nobody() {
     let acts = "complete q user=buyer $amount=2000 $foreign=false $boss=law; complete-job w; complete m user=max $amount=900";
     assert_eq!(after(process, acts), "pay");
 }
+
+#[test]
+fn a_check_that_a_higher_value_needs_may_raise_the_level_of_a_call() {
+    let mut family = Family::start(
+        &format!(
+            "start s -> q\nuser q who=buyer -> c\nCALL\nflow c -> m\nuser m who=max +guarded=amount -> pay\n{PAY}"
+        ),
+        "start s -> x\nxor x -> w [= amount > 1000], y default\njob w -> y
+        xor y -> b [= level > 1], e default\nuser b who=cfo -> e\nend e",
+    );
+    family.caller("complete q user=buyer $level=1");
+    says(&family.caller("complete m user=max $amount=9000"), "amount");
+    assert_ne!(family.state(), "pay");
+}

@@ -12,7 +12,7 @@ use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{DECISION, Instance, Visit};
+use crate::instance::{DECISION, Visit};
 use crate::model;
 
 /// The elements that a choice has left out.
@@ -160,18 +160,17 @@ impl LeftOut {
     }
 
     /// Those on the other way, and those whom a result of either way may choose. A worker on the other way may set any
-    /// variable outside the form that has no value.
+    /// variable outside the form.
     pub(in crate::account) fn chosen(&self, ctx: &Ctx<'_>) -> Vec<ElementIndex> {
         let results = self.apart.iter().flat_map(|it| model::results(ctx.element(*it)));
         let made = BTreeSet::from_iter(results.flat_map(|it| ctx.model.made_of(it)));
-        let has_worker = self.near.iter().any(|it| computed::has_worker(ctx.element(*it)));
-        let is_unset = |name: &str| {
-            ctx.state().variable(Instance::ROOT_BRANCH, name).is_none()
-                && ctx.model.field(name).is_none()
-                && ![DECISION, DECISIONS].contains(&name)
-        };
+        let has_worker = self.near.iter().any(|it| {
+            computed::has_worker(ctx.element(*it))
+                || calls::has_below(ctx, ctx.model, *it, computed::has_worker)
+        });
         let reads = |it: &Expression| {
-            ctx.model.read_by(it).any(|it| made.contains(&**it) || (has_worker && is_unset(it)))
+            ctx.model.read_by(it).any(|it| made.contains(&**it))
+                || (has_worker && reads_result(ctx, it))
         };
         let is_chosen = |at: &&ElementIndex| {
             let mut visits = ctx.state().visits_that_stand().into_iter();

@@ -7,7 +7,7 @@ use bpmn::{Approval, ElementIndex, Mapping};
 use super::offered::offered_by_callers;
 use super::{is_field_of_draft, is_field_of_start};
 use crate::account::words::EVERY;
-use crate::account::{Point, by_people, called, calls, can_reach, locals};
+use crate::account::{Point, by_people, called, calls, can_reach, choices, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
@@ -44,22 +44,25 @@ pub(in crate::account) fn is_of_request(ctx: &Ctx<'_>, node: ElementIndex, name:
         || offered_by_callers(ctx).contains(name)
 }
 
-/// True for a variable of the request that a call has got, or would have got if the initiator had filled it in by then.
-pub(in crate::account) fn is_of_request_at_call(
+/// True for a variable that the request had when a node opened, or would have had if the initiator had filled it in. In a
+/// call, the time of its guards counts.
+pub(in crate::account) fn was_offered_before(
     ctx: &Ctx<'_>,
-    call: ElementIndex,
+    node: ElementIndex,
     name: &str,
 ) -> bool {
-    let is_offered_inside = |(at, child): (ElementIndex, Key)| {
+    let is_offered_inside = |(call, child): (ElementIndex, Key)| {
         let is_hers = |there: &Ctx<'_>| {
-            calls::handed(ctx.model, call, name)
-                .iter()
-                .any(|it| is_entered_for_initiator(there, it, u64::MAX))
+            let names = calls::handed(ctx.model, call, name);
+            let opened =
+                choices::all(there).filter(|it| there.state().account().opening(*it).is_some());
+            let mut guards = opened.filter(|it| choices::is_guard(there, *it));
+            guards.any(|guard| names.iter().any(|it| was_offered_before(there, guard, it)))
         };
-        at == call && called::inside(ctx, child, is_hers) == Some(true)
+        call == node && called::inside(ctx, child, is_hers) == Some(true)
     };
     is_field_of_start(ctx.model, name)
-        || is_entered_for_initiator(ctx, name, opened_at(ctx, call))
+        || is_entered_for_initiator(ctx, name, opened_at(ctx, node))
         || is_filled_in_rework(ctx, name)
         || offered_by_callers(ctx).contains(name)
         || called::finished(ctx.state()).into_iter().any(is_offered_inside)
