@@ -109,11 +109,11 @@ test('what is typed stays as a draft, and a change by somebody else is marked be
       if (!route.request().postDataJSON().dry_run) (await act?.(), (act = null));
       await route.continue();
     });
-  await meanwhile(() => server.post(`/v1/instances/${key}/variables`, { variables: { cost_centre: '4200' } }));
+  await meanwhile(() => server.post(`/v1/instances/${key}/variables`, { variables: { delivery: 'Weekly' } }));
   await button(page, 'Approve').click();
   await sees(page, 'Somebody has changed this meanwhile.');
   await sees(page, 'changed by somebody else');
-  assert.equal((await read(key)).variables.delivery, undefined);
+  assert.equal((await read(key)).variables.delivery, 'Weekly');
   // The vote of another person changes nothing that she has seen.
   await meanwhile(() => decide(key, 'heads', 'moe'));
   await button(page, 'Approve').click();
