@@ -90,21 +90,14 @@ function write({ files, first }) {
   }
 }
 
-/** Calls `changed` after each change below src/. Node 18 can't watch a whole tree, so each folder has a watcher. */
+/** Calls `changed` after each change below src/. */
 function watchSources(changed) {
-  let [watchers, timer] = [[], undefined];
-  const below = folder => readdirSync(folder, { withFileTypes: true }).filter(it => it.isDirectory());
-  const folders = folder => [folder, ...below(folder).flatMap(it => folders(`${folder}/${it.name}`))];
-  const begin = () => {
-    watchers.forEach(it => it.close());
-    watchers = folders('src').map(it => watch(it, touched));
-  };
+  let timer;
   // An editor saves a file in several steps.
-  const touched = () => {
+  watch('src', { recursive: true }, () => {
     clearTimeout(timer);
-    timer = setTimeout(() => (begin(), changed()), 50);
-  };
-  begin();
+    timer = setTimeout(changed, 50);
+  });
 }
 
 function serve(port, server, watches) {

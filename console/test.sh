@@ -13,8 +13,8 @@ skip() {
 }
 
 found=$(node --version 2>/dev/null || echo none)
-if ! [[ $found =~ ^v([0-9]+) ]] || ((BASH_REMATCH[1] < 20)); then
-    skip "Node 20 or newer is missing for all tests of the console (found: $found); get it from https://nodejs.org"
+if ! [[ $found =~ ^v([0-9]+) ]] || ((BASH_REMATCH[1] < 26)); then
+    skip "Node 26 or newer is missing for all tests of the console (found: $found); get it from https://nodejs.org"
     exit 0
 fi
 
