@@ -5,11 +5,11 @@
 #   test.sh fetch    only gets the tools
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-packages=('httpcore[asyncio]==1.0.9' flit_core==4.2.0 pytest==9.2.0 uvicorn==0.58.0)
+packages=('httpcore[asyncio]==1.0.9' flit_core==4.2.0 pytest==9.2.0 uvicorn==0.59.1)
 tools=${QUORATE_CACHE:-$HOME/.cache/quorate}/sdk-python-$(cksum <<<"${packages[*]} $(python3 --version)" | cut -d' ' -f1)
 
-if ! python3 -c 'import sys, ensurepip; assert sys.version_info >= (3, 11)' 2>/dev/null; then
-    echo "skipped: the Python library needs Python 3.11 or newer, with venv"
+if ! python3 -c 'import sys, ensurepip; assert sys.version_info >= (3, 15)' 2>/dev/null; then
+    echo "skipped: the Python library needs Python 3.15 or newer, with venv"
     [[ -z ${QUORATE_SKIP_NOTHING:-} ]]
     exit
 fi

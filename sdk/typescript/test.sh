@@ -8,8 +8,8 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export QUORATE_ROOT=$here/../..
 
 if ! command -v npm >/dev/null || ! command -v openssl >/dev/null ||
-    ! node -e 'process.exit(AbortSignal.any && globalThis.File ? 0 : 1)'; then
-    echo "skipped: the tests of the TypeScript library need Node 20.3 or newer, npm and openssl"
+    ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'; then
+    echo "skipped: the tests of the TypeScript library need Node 26 or newer, npm and openssl"
     [[ -z ${QUORATE_SKIP_NOTHING:-} ]]
     exit
 fi
@@ -41,7 +41,7 @@ cp -r "$here/tests" "$here"/example/* .
 # Each block of the page names its file in its first line.
 awk '/^```/ { inside = $0 == "```ts"; file = ""; next } inside { if (!file) file = $2; print >file }' \
     "$QUORATE_ROOT/sdk/typescript/README.md"
-tsc --strict --module nodenext --target es2022 --lib es2022 --types node --skipLibCheck ./*.mts tests/types.?ts
+tsc --strict --module nodenext --target es2026 --lib es2026 --types node --skipLibCheck ./*.mts tests/types.?ts
 
 if [[ -n ${QUORATE_PLAYERS:-} ]]; then
     mkdir "$QUORATE_PLAYERS/typescript.d" && cp -r node_modules tests/player.mjs "$QUORATE_PLAYERS/typescript.d/"

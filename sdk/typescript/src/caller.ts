@@ -70,7 +70,9 @@ export abstract class Caller {
     const read = readJson<Reply>(route);
     if (content instanceof FormData) return this.transport.send({ ...exchange, body: content, read });
     const headers = { 'content-type': 'application/octet-stream' };
-    return this.transport.send({ ...exchange, headers, body: new Blob([content]), read });
+    // Node also takes bytes in shared memory, which its types leave out.
+    const body = new Blob([content as string | Uint8Array<ArrayBuffer> | Blob]);
+    return this.transport.send({ ...exchange, headers, body, read });
   }
 
   protected async download(route: Route, request: object, options?: CallOptions): Promise<File> {

@@ -65,21 +65,9 @@ function numberOf(text: string): number | bigint | Decimal {
 
 /** `JSON.parse` without rounding. */
 export function parseJson(text: string): Json {
-  const plain = JSON.parse(text) as Json;
   // A double holds every number of up to 15 digits.
-  if (!/[:,[]\s*-?(?:[\d.]{16}|[\d.]+[eE])|^\s*[-\d]/.test(text)) return plain;
-  // The text is valid, so commas and colons say nothing new.
-  const tokens = text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}]|[^\s,:[\]{}]+/g);
-  const next = () => (tokens.next().value as RegExpMatchArray)[0];
-  const read = (token: string): Json => {
-    if (token !== '[' && token !== '{') return /^[-\d]/.test(token) ? numberOf(token) : (JSON.parse(token) as Json);
-    const items: Json[] = [];
-    for (let it = next(); it !== ']' && it !== '}'; it = next()) {
-      items.push(token === '[' ? read(it) : [read(it), read(next())]);
-    }
-    return token === '[' ? items : Object.fromEntries(items as [string, Json][]);
-  };
-  return read(next());
+  if (!/[:,[]\s*-?(?:[\d.]{16}|[\d.]+[eE])|^\s*[-\d]/.test(text)) return JSON.parse(text) as Json;
+  return JSON.parse(text, (_, value, { source }) => (typeof value === 'number' ? numberOf(source!) : value)) as Json;
 }
 
 /**

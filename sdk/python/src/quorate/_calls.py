@@ -4,7 +4,7 @@ import io
 import logging
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Generator, Iterator, Mapping
 from contextlib import AsyncExitStack, aclosing, suppress
-from typing import Any, BinaryIO, Generic, TypeVar
+from typing import Any, BinaryIO
 
 from . import api
 from ._download import events_of, read_export, read_file, replacing
@@ -14,8 +14,6 @@ from ._nodes import PAUSE_SECONDS_MAX, Nodes
 from ._route import Route, Upload, request
 from ._transport import FAILURES, iterate, run
 
-T = TypeVar("T")
-Page = TypeVar("Page")
 Arguments = Mapping[str, Any]
 
 # The server says nothing while it packs an export.
@@ -25,7 +23,7 @@ EVENTS_SILENCE_SECONDS_MAX = 45
 log = logging.getLogger("quorate")
 
 
-class AsyncPages(Generic[T, Page]):
+class AsyncPages[T, Page]:
     """A list for `async for`. It is read page by page, and anew by each loop."""
 
     def __init__(self, fetch: Callable[[str | None], Awaitable[Page]], cursor: str | None, items: str) -> None:
@@ -53,7 +51,7 @@ class AsyncPages(Generic[T, Page]):
         raise TypeError("only the server knows whether the list is empty; use `async for`")
 
 
-class Pages(Generic[T, Page]):
+class Pages[T, Page]:
     """A list for `for`. It is read page by page, and anew by each loop."""
 
     def __init__(self, inner: AsyncPages[T, Page]) -> None:
@@ -79,10 +77,10 @@ class AsyncCaller:
     _nodes: Nodes
     _person: api.Operator | None
 
-    async def _call(self, route: Route, reply: type[T], arguments: Arguments, upload: Upload | None = None) -> T:
+    async def _call[T](self, route: Route, reply: type[T], arguments: Arguments, upload: Upload | None = None) -> T:
         return await self._nodes.call(request(route, arguments, self._person, upload), reply)
 
-    def _pages(self, route: Route, reply: type[Page], items: str, arguments: Arguments) -> AsyncPages[Any, Page]:
+    def _pages[Page](self, route: Route, reply: type[Page], items: str, arguments: Arguments) -> AsyncPages[Any, Page]:
         def fetch(cursor: str | None) -> Awaitable[Page]:
             return self._call(route, reply, {**arguments, "cursor": cursor})
 
@@ -104,7 +102,7 @@ class AsyncCaller:
         else:
             await self._nodes.exchange(sent, lambda body, _: read_file(body, into))
 
-    async def _events(self, route: Route, event: type[T], arguments: Arguments) -> AsyncGenerator[T, None]:
+    async def _events[T](self, route: Route, event: type[T], arguments: Arguments) -> AsyncGenerator[T, None]:
         """Whatever ends the stream, a node continues behind the last event, also after an outage."""
 
         async def keep(body: AsyncIterator[bytes], stack: AsyncExitStack) -> tuple[AsyncIterator[bytes], Any]:
@@ -133,10 +131,10 @@ class AsyncCaller:
 class Caller:
     _inner: AsyncCaller  # the same client on the blocking transport
 
-    def _call(self, route: Route, reply: type[T], arguments: Arguments, upload: Upload | None = None) -> T:
+    def _call[T](self, route: Route, reply: type[T], arguments: Arguments, upload: Upload | None = None) -> T:
         return run(self._inner._call(route, reply, arguments, upload))
 
-    def _pages(self, route: Route, reply: type[Page], items: str, arguments: Arguments) -> Pages[Any, Page]:
+    def _pages[Page](self, route: Route, reply: type[Page], items: str, arguments: Arguments) -> Pages[Any, Page]:
         return Pages(self._inner._pages(route, reply, items, arguments))
 
     def _download(self, route: Route, arguments: Arguments) -> bytes:
@@ -145,5 +143,5 @@ class Caller:
     def _save(self, route: Route, arguments: Arguments) -> None:
         return run(self._inner._save(route, arguments))
 
-    def _events(self, route: Route, event: type[T], arguments: Arguments) -> Generator[T, None, None]:
+    def _events[T](self, route: Route, event: type[T], arguments: Arguments) -> Generator[T, None, None]:
         return iterate(self._inner._events(route, event, arguments))

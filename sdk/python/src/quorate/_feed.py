@@ -6,7 +6,7 @@ import logging
 import time
 from collections.abc import AsyncGenerator, Awaitable, Generator, Sequence
 from contextlib import aclosing
-from typing import TYPE_CHECKING, TypedDict, TypeVar, Unpack
+from typing import TYPE_CHECKING, TypedDict, Unpack
 
 from . import api
 from ._errors import FeedGap, OutcomeUnknown
@@ -15,8 +15,6 @@ from ._transport import iterate, resolved
 
 if TYPE_CHECKING:
     from ._client import AsyncClient
-
-T = TypeVar("T")
 
 # A reader without news waits on one partition after the other, and takes this long for all of them.
 ROUND_MS = 1000
@@ -87,7 +85,7 @@ class AsyncFeed:
                 if self._is_stopped:
                     return
 
-    async def _outlast(self, call: Awaitable[T], follows: bool) -> T | None:
+    async def _outlast[T](self, call: Awaitable[T], follows: bool) -> T | None:
         try:
             return await call
         except OutcomeUnknown as error:

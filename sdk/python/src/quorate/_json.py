@@ -9,12 +9,10 @@ from collections.abc import Mapping, Sequence, Set
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
-from typing import Any, TypeVar
+from typing import Any
 from uuid import UUID
 
 from . import api
-
-T = TypeVar("T")
 
 
 def loads(text: str | bytes) -> Any:
@@ -61,7 +59,7 @@ def duration(value: timedelta) -> str:
     return f"{'-' if value < timedelta() else ''}P{days}DT{seconds}{fraction}S"
 
 
-def decode(record: type[T], members: Mapping[str, Any]) -> T:
+def decode[T](record: type[T], members: Mapping[str, Any]) -> T:
     """Members that the record does not know are left out. Those that an older server lacks are empty."""
     values = {}
     for name, hint, is_required in _fields(typing.cast(type, record)):

@@ -10,7 +10,7 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import quote, urlsplit
 
 from . import api
@@ -19,7 +19,6 @@ from ._json import decode, loads
 from ._route import Request, Route, request
 from ._transport import FAILURES, NOT_SENT, Transport, resolved
 
-T = TypeVar("T")
 Token = str | Callable[[], str | Awaitable[str]]
 File = str | os.PathLike[str]
 
@@ -98,13 +97,13 @@ class Nodes:
     # The index of the node that answered last. It is in a list, so that copies share it.
     preferred: list[int] = dataclasses.field(default_factory=lambda: [0])
 
-    async def call(self, sent: Request, reply: type[T]) -> T:
+    async def call[T](self, sent: Request, reply: type[T]) -> T:
         async def read(body: AsyncIterator[bytes], _: AsyncExitStack) -> T:
             return decode(reply, loads(await whole(body)))
 
         return await self.exchange(sent, read)
 
-    async def exchange(
+    async def exchange[T](
         self,
         sent: Request,
         read: Callable[[AsyncIterator[bytes], AsyncExitStack], Awaitable[T]],

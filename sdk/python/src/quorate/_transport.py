@@ -12,11 +12,10 @@ import threading
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Generator
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
-from typing import Any, Protocol, TypeVar, cast
+from typing import Any, Protocol, cast
 
 import httpcore
 
-T = TypeVar("T")
 Reply = tuple[int, AsyncIterator[bytes]]  # the status and the body
 
 # Long polls must never wait for a connection. Few idle ones are kept, because each request looks at all of them.
@@ -25,7 +24,7 @@ FAILURES = (httpcore.NetworkError, httpcore.TimeoutException, httpcore.RemotePro
 NOT_SENT = (httpcore.ConnectError, httpcore.ConnectTimeout)
 
 
-def run(work: Awaitable[T]) -> T:
+def run[T](work: Awaitable[T]) -> T:
     steps = work.__await__()
     try:
         steps.send(None)
@@ -35,7 +34,7 @@ def run(work: Awaitable[T]) -> T:
     raise TypeError("the blocking client was given an asynchronous function; use AsyncClient")
 
 
-def iterate(items: AsyncGenerator[T, None]) -> Generator[T, None, None]:
+def iterate[T](items: AsyncGenerator[T, None]) -> Generator[T, None, None]:
     try:
         while True:
             try:
@@ -47,7 +46,7 @@ def iterate(items: AsyncGenerator[T, None]) -> Generator[T, None, None]:
         run(items.aclose())
 
 
-async def resolved(value: T | Awaitable[T]) -> T:
+async def resolved[T](value: T | Awaitable[T]) -> T:
     """The result of a user's function, which may be asynchronous."""
     return cast(T, await value if inspect.isawaitable(value) else value)
 
