@@ -15,14 +15,14 @@ case $language in
 python) tool=python3 packages='pyzeebe==4.7.0 aiosmtpd==1.4.6' client='the Python package pyzeebe (with aiosmtpd)' ;;
 s3) tool=python3 packages='moto[server]==5.2.7' client='the Python package moto' ;;
 otlp) tool=python3 packages='opentelemetry-proto==1.46.2 grpcio==1.86.1' client='the Python package opentelemetry-proto (with grpcio)' ;;
-node) tool=npm packages='@camunda8/sdk@8.8.13 tsx@4.23.16 oidc-provider@8.8.1' client='the npm package @camunda8/sdk (with tsx and oidc-provider)' ;;
+node) tool=npm packages='@camunda8/sdk@8.8.13 tsx@4.23.18 oidc-provider@9.17.0' client='the npm package @camunda8/sdk (with tsx and oidc-provider)' ;;
 java) tool=mvn packages='io.camunda:zeebe-client-java:8.7.26' client='the Java library zeebe-client-java' ;;
 java8) tool=mvn packages='io.camunda:camunda-client-java:8.9.0' client='the Java library camunda-client-java' ;;
-java7) tool=mvn packages='org.camunda.bpm:camunda-external-task-client:7.24.0 jakarta.xml.bind:jakarta.xml.bind-api:4.0.2' client='the Java library camunda-external-task-client' ;;
+java7) tool=mvn packages='org.camunda.bpm:camunda-external-task-client:7.24.0 jakarta.xml.bind:jakarta.xml.bind-api:4.0.6' client='the Java library camunda-external-task-client' ;;
 node7) tool=npm packages='camunda-external-task-client-js@3.1.0' client='the npm package camunda-external-task-client-js' ;;
-python7) tool=python3 packages='camunda-external-task-client-python3==4.5.0 pydantic>=2,<3' client='the Python package camunda-external-task-client-python3 (with pydantic)' ;;
-node_apps) tool=npm packages='@larksuiteoapi/node-sdk@1.74.0 @wecom/crypto@1.0.1' client='the npm package @larksuiteoapi/node-sdk (with @wecom/crypto)' ;;
-java_apps) tool=mvn packages='com.aliyun:dingtalk:2.2.43 com.aliyun:alibaba-dingtalk-service-sdk:2.0.0 com.github.binarywang:weixin-java-cp:4.7.3.B' client='the Java libraries of DingTalk (with weixin-java-cp)' ;;
+python7) tool=python3 packages='camunda-external-task-client-python3==4.5.0 pydantic==2.14.4' client='the Python package camunda-external-task-client-python3 (with pydantic)' ;;
+node_apps) tool=npm packages='@larksuiteoapi/node-sdk@1.78.0 @wecom/crypto@1.0.1' client='the npm package @larksuiteoapi/node-sdk (with @wecom/crypto)' ;;
+java_apps) tool=mvn packages='com.aliyun:dingtalk:2.2.43 com.aliyun:alibaba-dingtalk-service-sdk:2.0.0 com.github.binarywang:weixin-java-cp:4.7.7-20250904.091948' client='the Java libraries of DingTalk (with weixin-java-cp)' ;;
 go) tool=go packages='github.com/camunda/zeebe/clients/go/v8/pkg/zbc@v8.3.0' client='the Go module of the Zeebe client' ;;
 *) echo "run.sh: unknown language $language" >&2; exit 2 ;;
 esac
@@ -40,7 +40,7 @@ fetch_java() {
 <project><modelVersion>4.0.0</modelVersion><groupId>quorate</groupId><artifactId>clients</artifactId><version>1</version>
 <dependencies>$dependencies</dependencies></project>
 POM
-    mvn --batch-mode --quiet -DoutputDirectory=. org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
+    mvn --batch-mode --quiet -DoutputDirectory=. org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies
 }
 
 # Each ends in exec, so that whoever kills this process kills the program.
