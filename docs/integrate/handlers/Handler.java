@@ -1,4 +1,4 @@
-// A complete handler: it keeps a budget. docs/integrate/events.md explains it. It needs Java 17 and Gson.
+// A complete handler: it keeps a budget. docs/integrate/events.md explains it. It needs Java 25 and Gson.
 //
 //     java -cp gson.jar Handler.java PORT FILE      with HANDLER_SECRET set, it checks signatures
 import static java.nio.charset.StandardCharsets.UTF_8;

@@ -12,9 +12,9 @@
   <dependencies>
     <!-- Only the parser. Frameworks do not react to it, so it can stand beside Jackson 2 or 3 of an application. -->
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
-      <version>2.21.9</version>
+      <version>3.3.1</version>
     </dependency>
   </dependencies>
 </project>

@@ -1,12 +1,5 @@
 package dev.quorate.client;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import java.io.EOFException;
-import java.io.IOException;
 import java.io.StringWriter;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
@@ -14,6 +7,14 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * JSON as the client reads and writes it. A number with a fraction is a {@code BigDecimal}, so money stays exact.
@@ -34,13 +35,13 @@ public final class Json {
      * @throws IllegalArgumentException if it is not one value of JSON
      */
     public static Object parse(String text) {
-        try (JsonParser parser = FACTORY.createParser(text)) {
+        try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text)) {
             Object value = read(parser, parser.nextToken());
             if (parser.nextToken() != null) {
                 throw new IllegalArgumentException("this is not JSON: more follows after the value");
             }
             return value;
-        } catch (IOException error) {
+        } catch (JacksonException error) {
             throw new IllegalArgumentException("this is not JSON: " + error.getMessage(), error);
         }
     }
@@ -52,9 +53,9 @@ public final class Json {
      */
     public static String write(Object value) {
         StringWriter text = new StringWriter();
-        try (JsonGenerator generator = FACTORY.createGenerator(text)) {
+        try (JsonGenerator generator = FACTORY.createGenerator(ObjectWriteContext.empty(), text)) {
             write(generator, Flattener.flatten(value));
-        } catch (IOException error) {
+        } catch (JacksonException error) {
             throw new IllegalArgumentException("this can't be written as JSON: " + error.getMessage(), error);
         }
         return text.toString();
@@ -75,10 +76,10 @@ public final class Json {
         return (T) convert(value, (Type) type);
     }
 
-    private static Object read(JsonParser parser, JsonToken token) throws IOException {
+    private static Object read(JsonParser parser, JsonToken token) {
         if (token == JsonToken.START_OBJECT) {
             Map<String, Object> members = new LinkedHashMap<>();
-            for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+            for (String name = parser.nextName(); name != null; name = parser.nextName()) {
                 members.put(name, read(parser, parser.nextToken()));
             }
             return members;
@@ -91,22 +92,22 @@ public final class Json {
             return items;
         }
         if (token == null) {
-            throw new EOFException("the text is empty");
+            throw new IllegalArgumentException("this is not JSON: the text is empty");
         }
         return switch (token) {
             case VALUE_NUMBER_INT -> parser.getNumberValue();
             case VALUE_NUMBER_FLOAT -> parser.getDecimalValue();
             case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
             case VALUE_NULL -> null;
-            default -> parser.getText();
+            default -> parser.getString();
         };
     }
 
-    private static void write(JsonGenerator generator, Object value) throws IOException {
+    private static void write(JsonGenerator generator, Object value) {
         if (value instanceof Map<?, ?> members) {
             generator.writeStartObject();
             for (Map.Entry<?, ?> member : members.entrySet()) {
-                generator.writeFieldName((String) member.getKey());
+                generator.writeName((String) member.getKey());
                 write(generator, member.getValue());
             }
             generator.writeEndObject();

@@ -127,14 +127,14 @@ public final class Quorate extends Operations {
         return Stream.iterate(getTrace(instanceKey).send(), Objects::nonNull, page -> {
             List<Api.TraceEntry> entries = page.entries();
             return !page.truncated() || entries.isEmpty() ? null
-                    : getTrace(instanceKey).afterSequence(entries.get(entries.size() - 1).sequence()).send();
+                    : getTrace(instanceKey).afterSequence(entries.getLast().sequence()).send();
         }).flatMap(page -> page.entries().stream());
     }
 
     /** The audit log after the entry with this number; 0 is the beginning. It reads the pages as needed. */
     public Stream<Api.AuditEntry> audit(long after) {
         return Stream.iterate(readAudit().after(after).send().entries(), page -> !page.isEmpty(),
-                page -> readAudit().after(page.get(page.size() - 1).number()).send().entries()).flatMap(List::stream);
+                page -> readAudit().after(page.getLast().number()).send().entries()).flatMap(List::stream);
     }
 
     /**
