@@ -34,7 +34,7 @@ maven() {
 }
 
 maven "$built/engines" -Dmdep.outputFile="$scratch/jars" \
-    org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath
+    org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath
 maven "$built" -Dmaven.compiler.failOnWarning "-DargLine=${quick[*]}" package
 [[ ${1:-} != fetch ]] || exit 0
 sed -En 's/.*Tests run: ([0-9]+), Failures: 0, Errors: 0, Skipped: 0$/test result: ok. \1 passed; 0 failed;/p' "$scratch/log"

@@ -52,7 +52,8 @@ record Database(String driver, String url, Connection connection, Closeable serv
                 /usr/sbin/mariadbd --no-defaults --datadir="$folder" --socket="$folder/socket" --skip-grant-tables \
                 --innodb-log-file-size=8M --innodb-flush-method=nosync --character-set-server=utf8mb4 \
                 --bind-address=127.0.0.1 --port=$port""", "KILL", true);
-        return of(server, "org.mariadb.jdbc.Driver", "jdbc:mariadb://127.0.0.1:" + server.port() + "/test");
+        return of(server, "org.mariadb.jdbc.Driver",
+                "jdbc:mariadb://127.0.0.1:" + server.port() + "/test?sslMode=disable");
     }
 
     private static Database of(Server server, String driver, String url) throws Exception {

@@ -1,6 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.quorate.mover.Mapping.Rule;
 import java.io.OutputStream;
 import java.nio.charset.CharacterCodingException;
@@ -22,6 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.xml.stream.XMLStreamException;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The deployed files of one tenant. It writes the versions that instances use, and the newest ones. */
 final class Definitions {

@@ -1,6 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.quorate.mover.Report.Note;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -13,6 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Makes the line of one family. Its notes and definitions count only if the whole line can be made. */
 final class Instance {

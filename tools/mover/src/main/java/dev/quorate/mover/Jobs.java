@@ -1,6 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.quorate.mover.Model.Node;
 import dev.quorate.mover.Report.Note;
 import java.time.Instant;
@@ -15,6 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.xml.datatype.DatatypeFactory;
 import javax.xml.datatype.Duration;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Reads the jobs of an instance: timers, work that waits or has failed, and tokens between two transactions. */
 final class Jobs {

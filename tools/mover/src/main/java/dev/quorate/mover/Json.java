@@ -1,16 +1,15 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.cfg.JsonNodeFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** JSON with exact numbers, and without members that are empty. */
 final class Json {
@@ -34,7 +33,7 @@ final class Json {
         if (value instanceof String || value instanceof Instant) {
             object.put(name, value.toString());
         } else if (value instanceof JsonNode node) {
-            if (!node.isContainerNode() || !node.isEmpty()) {
+            if (!node.isContainer() || !node.isEmpty()) {
                 object.set(name, node);
             }
         } else if (value instanceof Iterable<?> items) {
@@ -46,11 +45,7 @@ final class Json {
     }
 
     static byte[] bytes(JsonNode value) {
-        try {
-            return MAPPER.writeValueAsBytes(value);
-        } catch (JsonProcessingException impossible) {
-            throw new IllegalStateException("a tree of bounded depth can be written", impossible);
-        }
+        return MAPPER.writeValueAsBytes(value);
     }
 
     static void line(OutputStream out, JsonNode value) {

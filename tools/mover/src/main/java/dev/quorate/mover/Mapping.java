@@ -1,6 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -8,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import tools.jackson.databind.JsonNode;
 
 /** What only the owners of the old application know: where verdicts are, and who is who. */
 final class Mapping {
@@ -66,11 +66,11 @@ final class Mapping {
             value.forEachEntry((name, member) -> object.set(name, renamed(member)));
             return object;
         }
-        if (!value.isTextual() && !value.isNumber()) {
+        if (!value.isString() && !value.isNumber()) {
             return value;
         }
-        String renamed = renamed(value.asText(), people);
-        return renamed.equals(value.asText()) ? value : Values.NODES.textNode(renamed);
+        String renamed = renamed(value.asString(), people);
+        return renamed.equals(value.asString()) ? value : Values.NODES.stringNode(renamed);
     }
 
     static String renamed(String list, Map<String, String> names) {

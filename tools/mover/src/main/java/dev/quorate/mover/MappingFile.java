@@ -1,6 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.quorate.mover.Mapping.From;
 import dev.quorate.mover.Mapping.Meaning;
 import dev.quorate.mover.Mapping.Rule;
@@ -23,6 +22,7 @@ import org.tomlj.TomlArray;
 import org.tomlj.TomlParseResult;
 import org.tomlj.TomlPosition;
 import org.tomlj.TomlTable;
+import tools.jackson.databind.JsonNode;
 
 /** Reads the mapping file. All that it says is obeyed, or refused with its place and a hint. */
 final class MappingFile {

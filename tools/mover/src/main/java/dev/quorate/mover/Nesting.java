@@ -52,7 +52,7 @@ final class Nesting {
         List<Step> all = visits.getOrDefault(step.node.parent, List.of());
         List<Step> possible = all.stream().filter(it -> it.ended == null || !it.ended.isBefore(step.began)).toList();
         if (possible.size() <= 1) {
-            return !possible.isEmpty() ? possible.get(0) : all.isEmpty() ? null : all.get(all.size() - 1);
+            return !possible.isEmpty() ? possible.get(0) : all.isEmpty() ? null : all.getLast();
         }
         for (Row execution : records.outwards(step.execution)) {
             for (int at = possible.size() - 1; at >= 0; at--) {
@@ -73,7 +73,7 @@ final class Nesting {
         List<Step> runs = step.isRun() ? visits.getOrDefault(step.node, List.of()) : List.of();
         return from.stream().filter(it -> Times.isNear(it.ended, step.began)).findFirst()
                 .or(() -> from.stream().findFirst()).or(() -> runs.stream().reduce((older, newer) -> newer))
-                .map(it -> it.in).orElse(possible.get(possible.size() - 1));
+                .map(it -> it.in).orElse(possible.getLast());
     }
 
     /** Remembers a step. Returns true if a token has come to it from another node. */

@@ -136,7 +136,7 @@ final class Past {
         }
         Node source = line.source();
         String execution = row.text("EXECUTION_ID_");
-        Step before = steps.isEmpty() ? null : steps.get(steps.size() - 1);
+        Step before = steps.isEmpty() ? null : steps.getLast();
         // Flowable records a boundary event when it begins to wait, so only its flow shows that it has fired.
         boolean hasFired = source.is("boundaryEvent") && (before == null || before.node != source
                 || taken.stream().noneMatch(it -> it.line.source() == source)

@@ -1,6 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.OutputStream;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -11,6 +10,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.h2.mvstore.MVMap;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Writes the users with their groups. It never reads a password. */
 final class People {

@@ -1,8 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.ObjectInputFilter;
@@ -24,6 +21,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Unpacks a serialized Java value. It makes no object of a class that is not listed here. */
 final class Serialized {
@@ -81,7 +81,7 @@ final class Serialized {
         while (type != null && type.isArray()) {
             type = type.getComponentType();
         }
-        parts += (int) Math.min(PARTS_MAX + 1L, Math.max(0, next.arrayLength()));
+        parts += Math.clamp(next.arrayLength(), 0, PARTS_MAX + 1);
         if (next.depth() > NESTING_LEVELS_MAX || next.references() > PARTS_MAX || parts > PARTS_MAX) {
             refusal = "it is too large, or nested too deeply";
         } else if (type != null && !type.isPrimitive() && !PLAIN.contains(type.getName())) {
@@ -105,10 +105,10 @@ final class Serialized {
             ObjectNode object = Values.NODES.objectNode();
             for (Map.Entry<?, ?> member : map.entrySet()) {
                 JsonNode name = convert(member.getKey(), depth + 1);
-                if (name.isContainerNode() || name.isNull() || object.has(name.asText())) {
+                if (name.isContainer() || name.isNull() || object.has(name.asString())) {
                     throw new Values.Uncarried("the keys of its map are no distinct texts");
                 }
-                object.set(name.asText(), convert(member.getValue(), depth + 1));
+                object.set(name.asString(), convert(member.getValue(), depth + 1));
             }
             return object;
         }
@@ -130,23 +130,16 @@ final class Serialized {
     }
 
     private static JsonNode scalar(Object value) throws Values.Uncarried {
-        if (value == null) {
-            return Values.NODES.nullNode();
-        } else if (value instanceof Boolean flag) {
-            return Values.NODES.booleanNode(flag);
-        } else if (value instanceof Number number) {
-            return Values.decimal(number);
-        } else if (value instanceof java.sql.Date day) {
-            return Values.NODES.textNode(day.toString());
-        } else if (value instanceof Date date) {
-            return Values.NODES.textNode(date.toInstant().toString());
-        } else if (value instanceof TemporalAccessor time) {
-            return Values.NODES.textNode(text(time));
-        } else if (value instanceof String || value instanceof Character || value instanceof UUID
-                || value instanceof TemporalAmount) {
-            return Values.NODES.textNode(value.toString());
-        }
-        throw new Values.Uncarried(unlisted(value.getClass().getName()));
+        return switch (value) {
+            case null -> Values.NODES.nullNode();
+            case Boolean flag -> Values.NODES.booleanNode(flag);
+            case Number number -> Values.decimal(number);
+            case java.sql.Date day -> Values.NODES.stringNode(day.toString());
+            case Date date -> Values.NODES.stringNode(date.toInstant().toString());
+            case TemporalAccessor time -> Values.NODES.stringNode(text(time));
+            case String _, Character _, UUID _, TemporalAmount _ -> Values.NODES.stringNode(value.toString());
+            default -> throw new Values.Uncarried(unlisted(value.getClass().getName()));
+        };
     }
 
     private static String unlisted(String name) {

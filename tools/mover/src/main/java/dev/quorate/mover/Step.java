@@ -1,10 +1,10 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import tools.jackson.databind.node.ObjectNode;
 
 /** One visit of one node, while it is put together from several tables. */
 final class Step {

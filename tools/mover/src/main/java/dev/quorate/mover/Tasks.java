@@ -1,7 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.quorate.mover.Mapping.From;
 import dev.quorate.mover.Mapping.Rule;
 import dev.quorate.mover.Report.Note;
@@ -17,6 +15,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Says of each user task who has it, who has decided what, and why. A verdict that is not proven stays unknown. */
 final class Tasks {
@@ -140,7 +140,7 @@ final class Tasks {
         JsonNode value = null;
         if (rule.from() == From.COMMENT_TYPE) {
             for (Row comment : said) {
-                JsonNode type = Values.NODES.textNode(Objects.toString(comment.text("TYPE_"), ""));
+                JsonNode type = Values.NODES.stringNode(Objects.toString(comment.text("TYPE_"), ""));
                 value = value == null || rule.word(type) != null ? type : value;
             }
         } else if (step.wrote.containsKey(rule.name())) {
@@ -158,7 +158,7 @@ final class Tasks {
         Rule rule = Mapping.find(mapping.opinions, process, step.node.id);
         if (rule != null && rule.from() == From.VARIABLE) {
             JsonNode value = step.wrote.containsKey(rule.name()) ? variables.peek(step.wrote.get(rule.name())) : null;
-            return value == null || value.isNull() ? null : value.isTextual() ? value.asText() : value.toString();
+            return value == null || value.isNull() ? null : value.isString() ? value.asString() : value.toString();
         }
         Row last = said.stream().filter(it -> rule == null || rule.name().equals(it.text("TYPE_")))
                 .reduce((older, newer) -> newer).orElse(null);

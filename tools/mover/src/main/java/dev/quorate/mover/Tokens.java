@@ -1,6 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.quorate.mover.Model.Node;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Reads from the executions of a running instance which steps are open, and which tokens wait at joins. */
 final class Tokens {
@@ -136,7 +136,7 @@ final class Tokens {
             return;
         }
         List<Row> path = new ArrayList<>(records.outwards(id));
-        path.remove(path.size() - 1);
+        path.removeLast();
         Step in = scopes(node, isBody, path, current);
         if (isIdle && node.isJoin()) {
             join(current, node, in);
@@ -163,12 +163,12 @@ final class Tokens {
         Step in = scopes(outer, isOuterBody, path, known);
         List<Row> own = new ArrayList<>();
         while (!path.isEmpty() && own.stream().noneMatch(it -> it.flag("IS_SCOPE_"))) {
-            own.add(path.remove(path.size() - 1));
+            own.add(path.removeLast());
         }
         if (own.isEmpty()) {
             throw new LeftOut("token-unclear", outer.id, null, "its executions do not fit its version of the process");
         }
-        Row scope = own.get(own.size() - 1);
+        Row scope = own.getLast();
         Step step = known != null ? known : past.last(it -> it.isOpen && it.node == outer && it.isBody == isOuterBody
                 && scope.id().equals(it.execution));
         Step made = claimed.contains(step) ? step : claim(step, scope, outer, in);

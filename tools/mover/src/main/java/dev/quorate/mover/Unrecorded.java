@@ -68,7 +68,7 @@ final class Unrecorded {
 
     /** The engine's own count, unless a later round has overwritten it. Else one run was completed at the end. */
     private int completed(List<Step> runs) {
-        Instant end = runs.get(runs.size() - 1).ended;
+        Instant end = runs.getLast().ended;
         Instant from = end.minus(TOGETHER);
         List<Long> counts = records.rows("ACT_HI_VARINST").stream()
                 .filter(it -> it.text("NAME_").equals("nrOfCompletedInstances") && it.number("LONG_") != null)

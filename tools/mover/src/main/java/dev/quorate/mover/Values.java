@@ -1,8 +1,5 @@
 package dev.quorate.mover;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.math.BigDecimal;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +9,9 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Base64;
 import java.util.Objects;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
 
 /** Reads the value of a variable from its row. What JSON can't hold is refused, never dropped. */
 final class Values {
@@ -69,17 +69,17 @@ final class Values {
         Long number = row.number("LONG_");
         JsonNode value = switch (type) {
             case "null" -> null;
-            case "string", "uuid" -> NODES.textNode("!emptyString!".equals(row.text("TEXT2_")) ? "" : text);
+            case "string", "uuid" -> NODES.stringNode("!emptyString!".equals(row.text("TEXT2_")) ? "" : text);
             case "boolean" -> number == null ? null : NODES.booleanNode(number == 1);
             case "short", "integer", "long" -> NODES.numberNode(number);
             case "double" -> row.get("DOUBLE_") instanceof Number it ? decimal(it) : null;
             case "bigdecimal", "biginteger" -> text == null ? null : json(text);
             case "date", "instant", "jodadatetime", "localdate", "jodadate", "localdatetime" ->
-                number == null ? null : NODES.textNode(time(type, number));
+                number == null ? null : NODES.stringNode(time(type, number));
             case "emptyCollection" -> NODES.arrayNode();
             case "json", "longJson", "spin://application/json" -> json(text(row, text, bytes));
-            case "xml" -> NODES.textNode(text(row, text, bytes));
-            case "bytes" -> isEmpty(row, bytes) ? null : NODES.textNode(Base64.getEncoder().encodeToString(bytes));
+            case "xml" -> NODES.stringNode(text(row, text, bytes));
+            case "bytes" -> isEmpty(row, bytes) ? null : NODES.stringNode(Base64.getEncoder().encodeToString(bytes));
             case "serializable", "longString" -> isEmpty(row, bytes) ? null : Serialized.unpack(bytes);
             case "file" -> throw new Uncarried("it is the file " + text);
             case "jpa", "jpa-entity", "jpa-entity-list" -> throw new Uncarried("it refers to the JPA entity " + text);
@@ -106,7 +106,7 @@ final class Values {
     private static JsonNode json(String text) throws Uncarried {
         try {
             return text == null || text.isBlank() ? null : Json.MAPPER.readTree(text);
-        } catch (JsonProcessingException wrong) {
+        } catch (JacksonException wrong) {
             throw new Uncarried("it is no JSON, or nested too deeply");
         }
     }
@@ -127,6 +127,6 @@ final class Values {
         for (JsonNode part : value) {
             deepest = Math.max(deepest, depth(part));
         }
-        return value.isContainerNode() ? deepest + 1 : 0;
+        return value.isContainer() ? deepest + 1 : 0;
     }
 }

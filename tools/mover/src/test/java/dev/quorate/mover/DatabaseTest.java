@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -22,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Odd databases, in a few columns of Flowable's tables. The tests in `engines` have the real ones. */
 class DatabaseTest {
@@ -102,11 +102,11 @@ class DatabaseTest {
     @Test
     void aUserWithSelectReadsPrefixedTablesInAnotherSchemaAndCase() throws Exception {
         assertEquals(Main.WHOLE, move(VERDICT), said.toString());
-        assertTrue(line("file").path("text").asText().matches("(?s).*encoding=\"UTF-8\".*请假.*"));
+        assertTrue(line("file").path("text").asString().matches("(?s).*encoding=\"UTF-8\".*请假.*"));
         JsonNode instance = line("instance");
-        assertEquals(List.of("s", "a"), instance.path("past").findValuesAsText("node"));
+        assertEquals(List.of("s", "a"), instance.path("past").findValuesAsString("node"));
         assertEquals("{\"assignee\":\"bob\",\"decision\":\"approve\"}", instance.at("/past/1/task").toString());
-        assertEquals("eve", instance.at("/open/0/task/assignee").asText());
+        assertEquals("eve", instance.at("/open/0/task/assignee").asString());
         try (var files = Files.list(folder)) {
             assertEquals(4, files.count(), "no scratch file stays");
         }

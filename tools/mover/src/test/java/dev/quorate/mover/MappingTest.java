@@ -46,7 +46,7 @@ class MappingTest {
         Path file = folder.resolve("m.toml");
         for (var charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
             Files.writeString(file, "\uFEFF" + RULES.strip().replace("\n", "\r\n"), charset);
-            assertEquals("approve", MappingFile.read(file).verdicts.get(0).word(Values.NODES.textNode("同意")));
+            assertEquals("approve", MappingFile.read(file).verdicts.get(0).word(Values.NODES.stringNode("同意")));
         }
         Files.write(file, RULES.getBytes("GBK"));
         assertTrue(assertThrows(Mistake.class, () -> MappingFile.read(file)).getMessage().contains("UTF-8"));
