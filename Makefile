@@ -33,7 +33,6 @@ setup:
 	@.ci/setup
 
 MODULES := console/node_modules/.package-lock.json
-# npm would warn of packages that want a newer Node, although they run only in the browser.
 $(MODULES): console/package-lock.json | setup
 	cd console && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
 

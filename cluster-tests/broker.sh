@@ -17,7 +17,7 @@ fetch_kafka() {
 <project><modelVersion>4.0.0</modelVersion><groupId>quorate</groupId><artifactId>kafka</artifactId><version>1</version>
 <dependencies><dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>$kafka_version</version></dependency></dependencies></project>
 POM
-    mvn --batch-mode --quiet --file "$jars.new/pom.xml" -DoutputDirectory=. org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
+    mvn --batch-mode --quiet --file "$jars.new/pom.xml" -DoutputDirectory=. org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies
     mv "$jars.new" "$jars"
 }
 

@@ -42,7 +42,7 @@ fn watch(path: &Path) {
 
 fn warn(why: &str) {
     println!("cargo::warning=quorate is built WITHOUT its console; the API works without it.");
-    println!("cargo::warning=For the console, install Node 18 or newer with npm, and build again.");
+    println!("cargo::warning=For the console, install Node 26 or newer with npm, and build again.");
     why.lines().for_each(|line| println!("cargo::warning={line}"));
 }
 

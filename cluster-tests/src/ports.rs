@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use rand::Rng as _;
+use rand::RngExt as _;
 use tokio::net::TcpSocket;
 
 const LOWEST: u16 = 10_000;

@@ -8,7 +8,7 @@ use proto::v1;
 use quorate_client::{ApiRequest, Client, Error};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 use crate::history::{Op, Recorder, Res};
 use crate::models::VOTERS;

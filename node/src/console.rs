@@ -20,7 +20,7 @@ const PAGE: &str = "index.html";
 /// The page of a program that was built without the console.
 const NOT_BUILT: &str = "<!doctype html><html lang=en><meta charset=utf-8><title>Quorate</title>\
     <h1>This program was built without its console</h1>\
-    <p>Install Node 18 or newer with npm. Then run <code>cargo install</code> again with \
+    <p>Install Node 26 or newer with npm. Then run <code>cargo install</code> again with \
     <code>--force</code>, or <code>make build</code> in the checkout. \
     The API works without it: see <a href=\"/reference/api\">its reference</a>.";
 

@@ -2,9 +2,10 @@
 //! release. A new value that is encoded on its own gets a line here. Requests and answers between
 //! nodes are tagged, and are not among them.
 
+use cluster::raft::{AppendEntriesResponse, VoteRequest};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteResponse,
 };
 use raft_store::{Formats, Held, NodeId, TypeConfig};
 
@@ -17,8 +18,8 @@ pub fn formats(to: &mut impl Formats) {
     to.add::<actors::MailReply>("mail-reply");
     to.add::<api::HandoverPart>("handover");
     to.add::<(Token, Role, Password, Hold, proto::v1::AuditEntry)>("access");
-    to.add::<(AppendEntriesRequest<TypeConfig>, AppendEntriesResponse<TypeConfig>)>("append");
-    to.add::<(VoteRequest<TypeConfig>, VoteResponse<TypeConfig>)>("vote");
+    to.add::<(AppendEntriesRequest<TypeConfig>, AppendEntriesResponse)>("append");
+    to.add::<(VoteRequest, VoteResponse<TypeConfig>)>("vote");
     to.add::<(TransferLeaderRequest<TypeConfig>, TransferLeaderResponse<TypeConfig>)>("transfer");
     to.add::<(cluster::raft::SnapshotPart, Option<SnapshotResponse<TypeConfig>>)>("chunk");
 

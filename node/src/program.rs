@@ -194,7 +194,6 @@ fn command() -> clap::Command {
 }
 
 /// Carries out the command of the command line.
-#[must_use]
 pub fn main() -> ExitCode {
     let typed = earlier::programs::CommandLine::read().unwrap_or_else(|error| failed(&error));
     let matches = command().get_matches_from(&typed.arguments);

@@ -13,13 +13,13 @@ jars='com.squareup.okhttp3:logging-interceptor:4.12.0 com.google.code.gson:gson:
       com.google.code.findbugs:jsr305:3.0.2 jakarta.annotation:jakarta.annotation-api:1.3.5
       org.apache.commons:commons-lang3:3.18.0 org.openapitools:jackson-databind-nullable:0.2.13
       jakarta.ws.rs:jakarta.ws.rs-api:2.1.6'
-wheels='pydantic==2.12.5 urllib3==2.6.3 python-dateutil==2.9.0.post0'
-modules='openapi-typescript@7.13.0 openapi-fetch@0.15.0 typescript@5.9.3 @types/node@20.19.25'
+wheels='pydantic==2.14.4 urllib3==2.8.1 python-dateutil==4.0.0'
+modules='openapi-typescript@7.13.0 openapi-fetch@0.17.0 typescript@5.9.3 @typescript/native@npm:typescript@7.1.2 @types/node@26.6.13'
 home=${QUORATE_CACHE:-$HOME/.cache/quorate}/generated-clients-$(cksum <<<"$generator $jars $wheels $modules" | cut -d' ' -f1)
 quick=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
 declare -A tools=([java]='mvn javac' [python]='mvn python3' [typescript]=npm)
 
-maven() { MAVEN_OPTS=${quick[*]} mvn --batch-mode --quiet -DoutputDirectory=. "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:$1" "${@:2}"; }
+maven() { MAVEN_OPTS=${quick[*]} mvn --batch-mode --quiet -DoutputDirectory=. "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:$1" "${@:2}"; }
 fetch_generator() { maven copy -Dartifact=$generator; }
 fetch_java() {
     {
@@ -57,7 +57,7 @@ run_typescript() {
     ln -s "$home/typescript/node_modules" .
     cp "$here/tests/approval.mts" .
     node_modules/.bin/openapi-typescript ../openapi.json --output schema.d.mts >/dev/null
-    node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node approval.mts
+    node_modules/@typescript/native/bin/tsc --strict --module nodenext --target es2026 --types node approval.mts
     node approval.mjs "$@"
 }
 

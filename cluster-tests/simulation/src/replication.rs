@@ -9,7 +9,7 @@ use openraft::OptionalSend;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use raft_store::{
@@ -81,7 +81,7 @@ impl RaftNetworkV2<TypeConfig> for Links {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         _: RPCOption,
-    ) -> Called<AppendEntriesResponse<TypeConfig>> {
+    ) -> Called<AppendResult<TypeConfig>> {
         let after = request.prev_log_id.map(|id| id.index);
         let what = format!("{} appends {} after {after:?}", request.vote, request.entries.len());
         let work = serve((self.partition, request), |node, (partition, mut request)| async move {

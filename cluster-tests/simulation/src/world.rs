@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use raft_store::NodeId;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use crate::growth::Growth;
 use crate::ledger::Ledger;

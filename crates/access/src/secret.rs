@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
-use argon2::password_hash::{PasswordHash, SaltString};
-use argon2::{Argon2, AssociatedData, Params, ParamsBuilder, PasswordHasher, PasswordVerifier};
+use argon2::{
+    Argon2, AssociatedData, Params, ParamsBuilder, PasswordHash, PasswordHasher, PasswordVerifier,
+};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use ring::rand::{SecureRandom, SystemRandom};
@@ -97,8 +98,8 @@ async fn hashing<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -
 }
 
 fn hashed(hasher: &Argon2<'_>, password: &str) -> String {
-    let salt = SaltString::encode_b64(&fingerprint(random())[..16]).expect("16 bytes are a salt");
-    hasher.hash_password(password.as_bytes(), &salt).expect("the costs are valid").to_string()
+    let hash = hasher.hash_password_with_salt(password.as_bytes(), &fingerprint(random())[..16]);
+    hash.expect("the costs and the salt are valid").to_string()
 }
 
 /// The argon2id hash of a password, with its salt and costs.

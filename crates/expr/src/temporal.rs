@@ -166,7 +166,7 @@ impl DateTime {
             return Some(DateTime { date, time, zone, offset_seconds });
         };
         let wanted = date.for_zones().to_datetime(time);
-        let found = named.to_ambiguous_zoned(wanted).compatible().ok()?;
+        let found = named.to_ambiguous_zoned_datetime(wanted).compatible().ok()?;
         let moved = found.datetime().duration_since(wanted).as_nanos();
         let (date, time) = civil_at(local_nanos(date, time) + moved)?;
         Some(DateTime { date, time, offset_seconds: found.offset().seconds(), zone })
@@ -241,8 +241,9 @@ impl DateTime {
     /// name of the zone does not say enough.
     fn is_second_of_two(&self) -> bool {
         let Some(Zone::Named(zone)) = &self.zone else { return false };
-        let first =
-            zone.to_ambiguous_zoned(self.date.for_zones().to_datetime(self.time)).compatible();
+        let first = zone
+            .to_ambiguous_zoned_datetime(self.date.for_zones().to_datetime(self.time))
+            .compatible();
         first.is_ok_and(|first| first.offset().seconds() != self.offset_seconds)
     }
 
@@ -251,7 +252,7 @@ impl DateTime {
     fn with_offset(date: Date, time: civil::Time, zone: Zone, offset: Zone) -> Option<DateTime> {
         let (Zone::Named(named), Zone::Offset { seconds }) = (&zone, offset) else { return None };
         let local = date.for_zones().to_datetime(time);
-        let ambiguous = named.to_ambiguous_zoned(local);
+        let ambiguous = named.to_ambiguous_zoned_datetime(local);
         if !ambiguous.is_ambiguous() {
             return None;
         }

@@ -93,7 +93,7 @@ impl hyper::service::Service<Request<Incoming>> for Requests {
         if !self.port.needs_sign_in {
             self.visitor.may_stay.store(true, Ordering::Relaxed);
         }
-        let timeout = Some(self.port.read_timeout).filter(|_| self.port.port == Port::Public);
+        let timeout = (self.port.port == Port::Public).then_some(self.port.read_timeout);
         let request = timed_body::of(request, timeout);
         let console = self.port.open_console.as_ref().filter(|_| self.is_local);
         if let Some(refusal) = console.and_then(|it| refuse_other_site(it, &request)) {

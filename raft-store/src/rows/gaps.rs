@@ -112,7 +112,7 @@ mod tests {
 
     use engine::{Key, Partition};
     use rand::rngs::StdRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
 
     use super::*;
     use crate::keys::RowKey;

@@ -76,7 +76,7 @@ mod tests {
     use engine::mailbox::{Addressee, Delivered, Posted, Shelf, Turn};
     use engine::{Key, LocalId, Millis, Variables};
     use rand::rngs::StdRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use rocksdb::{DB, IteratorMode};
 
     use super::*;

@@ -174,7 +174,7 @@ fn split(row: &[u8]) -> (&[u8], u128) {
 mod tests {
     use engine::Partition;
     use rand::rngs::StdRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use rocksdb::DB;
 
     use super::*;

@@ -8,7 +8,7 @@ use openraft::RaftSnapshotBuilder;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use raft_store::{Harm, Options, ReadError, StateMachine, Store};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use crate::common::{
     P0, P1, append, apply, blank, claimed, id, identity, key, open, recorder, start, step,

@@ -6,7 +6,7 @@ use openraft::alias::VoteOf;
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage, RaftStateMachine};
 use raft_store::{Held, LogId, LogStore, Options, StateMachine, Store, TypeConfig};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use tempfile::TempDir;
 
 use crate::common::{P0, append, blank, copy, id, identity, never, read};

@@ -14,7 +14,7 @@ use crate::compare::warm;
 use crate::server::{free_ports, new_folder};
 
 const ENGINES: [&str; 2] = ["camunda", "flowable"];
-const CLASSPATH: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath";
+const CLASSPATH: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath";
 
 type Done<T> = Result<T, Box<dyn Error>>;
 

@@ -69,7 +69,8 @@ impl Cluster {
                 (wanted(partition, roster, layout), growth.members.get(&partition));
             let holders = self.nodes().filter(|it| it.holds(partition));
             let has_them = |it: &raft_store::Membership| {
-                it.get_joint_config()[..] == [nodes.clone()] && it.learner_ids().next().is_none()
+                it.get_joint_config()[..] == [nodes.clone()]
+                    && it.non_write_voter_ids().next().is_none()
             };
             layout.of(partition).next.is_none()
                 && Nodes::from_iter(holders.map(|it| it.id)) == nodes

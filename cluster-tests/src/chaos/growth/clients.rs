@@ -10,7 +10,7 @@ use std::time::Duration;
 use proto::v1;
 use quorate_client::{Client, Error};
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 use crate::checker::FeedFact;
 use crate::history::{Op, Recorder, Res};

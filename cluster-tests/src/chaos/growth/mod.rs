@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use proto::v1;
 use quorate_client::{ApiRequest, Client, Options};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use tokio::task::JoinSet;
 

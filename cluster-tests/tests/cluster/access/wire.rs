@@ -5,7 +5,7 @@ use std::net::TcpStream;
 
 use cluster_tests::{Load, seed, take_turn};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::*;
 

@@ -1,7 +1,7 @@
 //! The backups that a cluster takes by itself, its shipped log, and restores to a point in time.
 
 use cluster_tests::rest;
-use rand::{RngCore, SeedableRng};
+use rand::{Rng, SeedableRng};
 
 use super::*;
 

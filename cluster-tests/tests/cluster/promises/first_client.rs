@@ -14,6 +14,7 @@ mod every_function {
     include!("../../../releases/65b7468/client/every_function.rs.txt");
 }
 
+#[expect(clippy::result_large_err, reason = "the program is frozen")]
 mod old_shapes {
     use ::quorate_client::first_release as quorate_client;
 

@@ -7,7 +7,7 @@ use cluster_tests::{Cluster, Settings, models, rest, within};
 use proto::v1;
 use quorate_client::Client;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use crate::support::{amount, deploy, instance, look, set, start, start_of};
 use crate::years::{EXIT_DATA, PATIENCE, ends_with, until, until_all_agree};

@@ -136,7 +136,7 @@ fn days(first: Option<&str>, last: Option<&str>) -> Answered<[Option<Date>; 2]> 
 /// The first millisecond of the days, and the first one after them.
 fn period([first, last]: [Option<Date>; 2], zone: &TimeZone) -> Answered<[Option<i64>; 2]> {
     let begin = |day: Result<Date, jiff::Error>| {
-        let at = day.and_then(|it| it.to_zoned(zone.clone()));
+        let at = day.and_then(|it| it.to_zoned_datetime(zone.clone()));
         let at =
             at.map_err(|_| ApiError::invalid("the period ends too late; leave last_day out"))?;
         Answered::Ok(at.timestamp().as_millisecond())

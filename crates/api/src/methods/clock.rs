@@ -85,7 +85,7 @@ fn time_of(goal: &Goal, now: Millis) -> Answered<Millis> {
                     format!("by is {by:?}; send a duration forward, such as P2D or PT90M");
                 ApiError::invalid(message)
             })?;
-            let end = present.to_zoned(TimeZone::UTC).checked_add(span);
+            let end = present.to_zoned_datetime(TimeZone::UTC).checked_add(span);
             end.map_or(i64::MAX, |it| it.timestamp().as_millisecond())
         }
     };

@@ -100,7 +100,6 @@ impl Flags {
     }
 
     /// Ends a command of another crate: prints its document or its text for people, or its error.
-    #[must_use]
     pub fn finish(&self, outcome: Result<(serde_json::Value, String), Error>) -> ExitCode {
         let outcome = outcome.map_err(Failure::from);
         let shown = outcome.and_then(|(document, text)| show(self, &document, |_| text));
@@ -108,7 +107,6 @@ impl Flags {
     }
 
     /// Ends a command of another crate with an error of its own.
-    #[must_use]
     pub fn fail(&self, code: &str, message: &str, exit: u8) -> ExitCode {
         super::report::say(self, code, message, exit)
     }

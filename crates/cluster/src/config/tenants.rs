@@ -60,7 +60,7 @@ impl CreatedTenant {
     /// The name and the id in the name of a folder.
     pub fn of_folder(folder: &str) -> Option<(&str, u64)> {
         let (name, id) = folder.trim_end_matches('/').rsplit_once('-')?;
-        Some((name, id.parse().ok()?)).filter(|_| is_tenant_name(name))
+        is_tenant_name(name).then_some((name, id.parse().ok()?))
     }
 }
 

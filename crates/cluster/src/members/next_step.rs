@@ -21,7 +21,7 @@ pub fn next_step(
     let lacks_one = peers.keys().any(|it| members.get_node(it).is_none());
     if revision_of(members) < revision
         || lacks_one
-        || members.learner_ids().any(|it| !peers.contains_key(&it))
+        || members.non_write_voter_ids().any(|it| !peers.contains_key(&it))
     {
         return Some(ChangeMembers::ReplaceAllNodes(with_voters(peers.clone(), members)));
     }

@@ -1,6 +1,6 @@
 //! Checks the entries and the commit that a leader sends, before openraft sees them.
 //!
-//! The pinned openraft can build two kinds of wrong request (`openraft.md`). Both show in the request
+//! The openraft of Quorate 0.1.0 can build two kinds of wrong request (`openraft.md`). Both show in the request
 //! itself, so the check reads no state that could change meanwhile. It never changes a right one.
 
 use openraft::raft::AppendEntriesRequest;

@@ -139,8 +139,7 @@ impl Barrier {
         })
     }
 
-    /// Waits until the state has come to `wanted`. openraft's `await_ready` compares only indexes,
-    /// so it would wait on after a later leader has replaced that entry with a shorter log.
+    /// Waits until the state has come to `wanted`, or a later leader has replaced that entry with a shorter log.
     async fn wait_applied(&self, wanted: LogId) -> Result<(), ProposeError> {
         let mut metrics = self.raft.data_metrics();
         loop {

@@ -22,12 +22,6 @@ use super::snapshot::{Incoming, Outgoing};
 
 /// After this silence between a leader and its followers, the group counts as having no leader.
 pub(super) const SILENCE_MAX: Duration = Duration::from_secs(3);
-/// Room in the channel to openraft's core, which must never be full. The core sends into it itself,
-/// and also waits for the state machine, which sends into it too, so it would wait for ever. While
-/// the core waits for the disk, five ticks arrive for each heartbeat, and they fill openraft's
-/// 65,536 places in 22 minutes. These last for two months. A place takes memory only while in use.
-const NOTIFICATIONS_MAX: u64 = 1 << 28;
-
 /// One group of this node.
 pub struct Group {
     pub partition: Partition,
@@ -60,12 +54,16 @@ pub struct Removal {
 pub(super) fn settings(options: &RaftOptions) -> Result<openraft::Config, ConfigError> {
     let mut settings = openraft::Config::clone(&*raft_config(options)?);
     settings.enable_elect = false;
-    settings.backoff = "50ms, 100ms, 200ms, ...1s".into();
-    settings.notification_channel_size = Some(NOTIFICATIONS_MAX);
+    settings.backoff = Some("50ms, 100ms, 200ms, ...1s".into());
     Ok(settings)
 }
 
 impl Group {
+    /// The vote of this node.
+    pub(super) fn vote(&self) -> raft_store::Vote {
+        self.raft.server_metrics().borrow_watched().vote
+    }
+
     pub(super) fn new(
         partition: Partition,
         raft: Raft,

@@ -1,4 +1,4 @@
-//! Provokes faults of the pinned openraft in one real group (`openraft.md`). Time and disk stand still
+//! Provokes known faults of openraft in one real group (`openraft.md`). Time and disk stand still
 //! until a test moves them.
 //!
 //! Some tests also show the fault without its guard. If that part fails after an upgrade, the guard
@@ -12,9 +12,9 @@ use std::time::Duration;
 use actors::ports::ProposeError;
 use engine::Partition;
 use futures::FutureExt;
+use openraft::EntryPayload;
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use openraft::testing::{blank_ent, log_id};
-use openraft::{Config, EntryPayload};
 use raft_store::testing::Network;
 use raft_store::{
     Entry, Identity, LogId, Membership, NodeId, Options, Peer, Raft, RaftOptions, Store,
@@ -42,10 +42,7 @@ struct Node {
 
 impl Node {
     async fn start() -> Self {
-        Self::with(settings(&RaftOptions::default()).unwrap()).await
-    }
-
-    async fn with(settings: Config) -> Self {
+        let settings = settings(&RaftOptions::default()).unwrap();
         let folder = tempfile::tempdir().unwrap();
         let identity = Identity { cluster: "guards".into(), node: 1, partitions: 1 };
         let options = Options { is_stepped: true, ..Options::default() };
@@ -75,7 +72,7 @@ impl Node {
     /// Gives a request to openraft as it is. Returns the last entry that is applied afterwards.
     async fn follow(&self, request: Append) -> Option<LogId> {
         let answer = self.with_disk(self.raft.append_entries(request)).await;
-        assert!(answer.unwrap().unwrap().is_success());
+        assert!(answer.unwrap().unwrap().is_ok());
         sleep(MOMENT).await;
         self.store.reader(PARTITION).applied()
     }
@@ -183,15 +180,8 @@ async fn a_barrier_whose_entry_is_replaced_names_the_new_leader_at_once() {
 
 #[tokio::test(start_paused = true)]
 async fn a_group_goes_on_after_its_disk_stood_still_for_half_an_hour() {
-    async fn goes_on(settings: Config) -> bool {
-        let node = Node::with(settings).await;
-        let mut vote = pin!(node.raft.vote(VoteRequest::new(Vote::new(1, 2), None)));
-        assert!(timeout(Duration::from_mins(30), &mut vote).await.is_err());
-        node.with_disk(vote).await.is_some()
-    }
-    let ours = settings(&RaftOptions::default()).unwrap();
-    let notification_channel_size = Config::default().notification_channel_size;
-    let usual = Config { notification_channel_size, ..ours.clone() };
-    assert!(!goes_on(usual).await, "openraft has the fault");
-    assert!(goes_on(ours).await);
+    let node = Node::start().await;
+    let mut vote = pin!(node.raft.vote(VoteRequest::new(Vote::new(1, 2), None)));
+    assert!(timeout(Duration::from_mins(30), &mut vote).await.is_err());
+    assert!(node.with_disk(vote).await.is_some());
 }

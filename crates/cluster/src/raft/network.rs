@@ -18,14 +18,15 @@ use openraft::base::{BoxFuture, BoxStream as RaftStream};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use raft_store::{Damage, LogId, NodeId, Peer, Snapshot, SnapshotData, TypeConfig, Vote};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
+use super::messages::{self, AppendEntriesResponse};
 use super::snapshot::{self, Outgoing};
 use crate::codec;
 use crate::peer::{CallError, Kind, Links};
@@ -58,7 +59,12 @@ impl RaftNetworkFactory<TypeConfig> for Network {
             snapshot_timeout: self.snapshot_timeout,
             outgoing: self.outgoing.clone(),
             damage: self.damage.clone(),
+            sends_heartbeats: false,
         }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: NodeId, peer: &Peer) -> ToPeer {
+        ToPeer { sends_heartbeats: true, ..self.new_client(target, peer).await }
     }
 }
 
@@ -70,9 +76,25 @@ pub(crate) struct ToPeer {
     snapshot_timeout: Duration,
     outgoing: Outgoing,
     pub(super) damage: Arc<Damage>,
+    sends_heartbeats: bool,
 }
 
 impl ToPeer {
+    /// openraft sends no heartbeat while another is under way, so a lost one is given up when the next is due.
+    fn append_timeout(&self, option: &RPCOption) -> Duration {
+        if self.sends_heartbeats { option.hard_ttl() } else { APPEND_TIMEOUT }
+    }
+
+    async fn append(
+        &self,
+        request: &AppendEntriesRequest<TypeConfig>,
+        timeout: Duration,
+    ) -> Answer {
+        let response: AppendEntriesResponse = self.call(Kind::Append, request, timeout).await?;
+        let senseless = || NetworkError::from_string("a conflict before the first entry").into();
+        response.about(request).ok_or_else(senseless)
+    }
+
     async fn call<Q: Serialize, A: DeserializeOwned>(
         &self,
         kind: Kind,
@@ -117,26 +139,22 @@ impl RaftNetworkV2<TypeConfig> for ToPeer {
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
-        _: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(Kind::Append, &request, APPEND_TIMEOUT).await
+        option: RPCOption,
+    ) -> Answer {
+        self.append(&request, self.append_timeout(&option)).await
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
-        _: RPCOption,
-    ) -> BoxFuture<
-        's,
-        Result<
-            RaftStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>,
-            RPCError<TypeConfig>,
-        >,
-    >
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<RaftStream<'s, Answer>, RPCError<TypeConfig>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
-        let appending = Appending { to: self, input, acked: None, ready: Vec::new(), ended: false };
+        let timeout = self.append_timeout(&option);
+        let appending =
+            Appending { to: self, timeout, input, acked: None, ready: Vec::new(), ended: false };
         let answers: BoxStream<'s, _> = Box::pin(stream::unfold(appending, Appending::next));
         Box::pin(async move { Ok(answers) })
     }
@@ -146,7 +164,7 @@ impl RaftNetworkV2<TypeConfig> for ToPeer {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(Kind::Vote, &request, option.soft_ttl()).await
+        self.call(Kind::Vote, &messages::VoteRequest::from(request), option.soft_ttl()).await
     }
 
     async fn pre_vote(
@@ -154,7 +172,7 @@ impl RaftNetworkV2<TypeConfig> for ToPeer {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(Kind::PreVote, &request, option.soft_ttl()).await
+        self.call(Kind::PreVote, &messages::VoteRequest::from(request), option.soft_ttl()).await
     }
 
     async fn full_snapshot(
@@ -180,11 +198,12 @@ impl RaftNetworkV2<TypeConfig> for ToPeer {
     }
 }
 
-type Answer = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+type Answer = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// One session of replication to one follower. It has one request at a time.
 struct Appending<'s, S> {
     to: &'s mut ToPeer,
+    timeout: Duration,
     input: S,
     /// The last entry that the follower acknowledged in this session.
     acked: Option<LogId>,
@@ -206,14 +225,10 @@ where
             return None;
         }
         let (request, replaced) = self.request().await?;
-        let before = request.prev_log_id;
-        let last = request.entries.last().map(|entry| entry.log_id).or(before);
-        let answer: Result<AppendEntriesResponse<TypeConfig>, _> =
-            self.to.call(Kind::Append, &request, APPEND_TIMEOUT).await;
-        let answer = answer.map(|response| response.into_stream_result(before, last));
+        let answer = self.to.append(&request, self.timeout).await;
         match &answer {
             Ok(Ok(acked)) => {
-                self.ended = *acked != last;
+                self.ended = *acked != messages::last_entry(&request);
                 self.acked = *acked;
                 self.ready.push(answer);
                 self.ready.extend(replaced.into_iter().rev().map(|acked| Ok(Ok(acked))));

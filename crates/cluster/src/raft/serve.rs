@@ -1,12 +1,11 @@
 //! Serves calls from the groups of other nodes.
 
 use bytes::Bytes;
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
-};
+use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest};
 use raft_store::{LeaderId, TypeConfig};
 
 use super::group::Group;
+use super::messages::{AppendEntriesResponse, VoteRequest};
 use super::standing::GroupStanding;
 use super::voter::Voter;
 use super::{append, vacancy};
@@ -35,8 +34,7 @@ pub async fn serve(
                 );
             }
             append::admit(&mut request)?;
-            let answer: AppendEntriesResponse<TypeConfig> =
-                raft.append_entries(request).await.map_err(text)?;
+            let answer = raft.append_entries(request).await.map_err(text)?.into();
             if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
                 group.hears_leader();
             }
@@ -46,16 +44,15 @@ pub async fn serve(
             Err("NODE_REJOINING: the node does not vote until it holds what it had".into())
         }
         Kind::Vote => {
-            let request = supported(group, call)?;
+            let request = supported(group, call)?.for_group(group.vote());
             Ok(codec::encode(&raft.vote(request).await.map_err(text)?))
         }
         Kind::PreVote => {
             let request = supported(group, call)?;
-            // A pre-vote with this mark asks whether the leader is gone.
             if request.leadership_transfer {
                 return Ok(codec::encode(&vacancy::answer(group, &request)));
             }
-            Ok(codec::encode(&raft.pre_vote(request).await.map_err(text)?))
+            Ok(codec::encode(&raft.pre_vote(request.for_group(group.vote())).await.map_err(text)?))
         }
         Kind::TransferLeader => {
             let request: TransferLeaderRequest<TypeConfig> = codec::decode(&call.payload)?;
@@ -75,8 +72,8 @@ pub async fn serve(
 }
 
 /// The request of a candidate, unless its log is older than the floor of this node.
-fn supported(group: &Group, call: &Call) -> Result<VoteRequest<TypeConfig>, String> {
-    let request: VoteRequest<TypeConfig> = codec::decode(&call.payload)?;
+fn supported(group: &Group, call: &Call) -> Result<VoteRequest, String> {
+    let request: VoteRequest = codec::decode(&call.payload)?;
     let may = group.store.may_support(group.partition, request.last_log_id);
     may.then_some(request).ok_or_else(|| TOO_OLD.into())
 }

@@ -14,11 +14,12 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver;
-use openraft::raft::{TransferLeaderRequest, VoteRequest, VoteResponse};
+use openraft::raft::{TransferLeaderRequest, VoteResponse};
 use raft_store::{Harm, NodeId, TypeConfig, Vote};
 
 use super::founding::Founding;
 use super::group::Group;
+use super::messages::VoteRequest;
 use crate::codec;
 use crate::members::is_majority;
 use crate::peer::{Guests, Kind};
@@ -41,7 +42,7 @@ pub async fn fill_vacancies(node: Arc<Founding>, guests: Arc<Guests>) {
         let replicas = node.groups.replicas();
         let mut elections = Vec::new();
         for group in &replicas {
-            let vote = vote_of(group);
+            let vote = group.vote();
             let is_vacant = vote.is_committed()
                 && is_gone(vote.leader_id.node_id)
                 && group.silence().is_none_or(|silence| silence > patience);
@@ -63,7 +64,7 @@ async fn stand(node: &Founding, group: &Group, old: Vote, timeout: Duration) {
     if !voters.contains(&own) {
         return;
     }
-    let request = codec::encode(&VoteRequest::<TypeConfig> {
+    let request = codec::encode(&VoteRequest {
         vote: Vote::new(old.leader_id.term + 1, own),
         last_log_id: group.last_entry(),
         leadership_transfer: true,
@@ -90,14 +91,10 @@ async fn stand(node: &Founding, group: &Group, old: Vote, timeout: Duration) {
 }
 
 /// Answers a node that wants to stand. This changes nothing.
-pub(super) fn answer(group: &Group, request: &VoteRequest<TypeConfig>) -> VoteResponse<TypeConfig> {
-    let (vote, last) = (vote_of(group), group.last_entry());
+pub(super) fn answer(group: &Group, request: &VoteRequest) -> VoteResponse<TypeConfig> {
+    let (vote, last) = (group.vote(), group.last_entry());
     let agrees = group.is_vacant.load(Ordering::Relaxed)
         && request.vote.leader_id.term > vote.leader_id.term
         && request.last_log_id >= last;
     VoteResponse::new(vote, last, agrees)
-}
-
-fn vote_of(group: &Group) -> Vote {
-    group.raft.server_metrics().borrow_watched().vote
 }

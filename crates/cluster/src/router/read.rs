@@ -153,7 +153,7 @@ impl Router {
     ) -> Result<ReadAnswer, Failure> {
         loop {
             let count = self.partitions();
-            let partitions = Some(count).filter(|_| !self.links.has_first_release());
+            let partitions = (!self.links.has_first_release()).then_some(count);
             let freshness = Freshness { partitions, ..read.freshness.clone() };
             let first = &Read { query: read.query.boxed(), freshness };
             let parts = (0..count).map(Partition).map(|partition| async move {

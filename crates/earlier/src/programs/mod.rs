@@ -46,7 +46,6 @@ enum Caller {
 }
 
 /// The API with the ways of the old release beside today's.
-#[must_use]
 pub fn around(api: Api, release: EarlierRelease) -> Api {
     if release == EarlierRelease::None {
         return api;

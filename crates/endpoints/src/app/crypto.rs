@@ -2,7 +2,7 @@
 
 use aes::Aes256;
 use cbc::cipher::block_padding::NoPadding;
-use cbc::cipher::{BlockDecryptMut, BlockEncryptMut, KeyIvInit};
+use cbc::cipher::{BlockModeDecrypt, BlockModeEncrypt, KeyIvInit};
 use ring::{digest, hmac};
 
 use super::link::Done;
@@ -43,7 +43,7 @@ pub(super) fn hex_digest(algorithm: &'static digest::Algorithm, parts: &[&[u8]])
 
 pub(super) fn decrypted(key: &[u8], start: &[u8], mut bytes: Vec<u8>) -> Option<Vec<u8>> {
     let cipher = cbc::Decryptor::<Aes256>::new_from_slices(key, start).ok()?;
-    cipher.decrypt_padded_mut::<NoPadding>(&mut bytes).ok()?;
+    cipher.decrypt_padded::<NoPadding>(&mut bytes).ok()?;
     let count = *bytes.last().filter(|it| (1..=PADDING_BYTES_MAX).contains(&usize::from(**it)))?;
     let padding = bytes.split_off(bytes.len().checked_sub(count.into())?);
     padding.iter().all(|it| *it == count).then_some(bytes)
@@ -54,7 +54,7 @@ pub(super) fn encrypted(key: &[u8], start: &[u8], mut bytes: Vec<u8>) -> Option<
     let length = bytes.len() + count;
     bytes.resize(length, count as u8);
     let cipher = cbc::Encryptor::<Aes256>::new_from_slices(key, start).ok()?;
-    cipher.encrypt_padded_mut::<NoPadding>(&mut bytes, length).ok()?;
+    cipher.encrypt_padded::<NoPadding>(&mut bytes, length).ok()?;
     Some(bytes)
 }
 

@@ -358,7 +358,7 @@ impl Instance {
             self.account.seldom().came_back.insert(visit, revision);
             self.account.seldom().is_returning =
                 went.kind == BackKind::Return && !went.operator.is_empty();
-            let by = Some(went.operator.as_str()).filter(|_| self.account.is_returning());
+            let by = self.account.is_returning().then_some(went.operator.as_str());
             let returner = went.item.zip(by).and_then(|(item, by)| self.writer_at(item, Some(by)));
             self.account.seldom().returner = returner.filter(|it| it.is_submit);
             self.enter_undone_says(went);

@@ -283,7 +283,7 @@ impl Tracer<'_> {
         let reason = went.reason.as_deref().filter(|_| is_own);
         let names = reason.map(engine::changed_names).unwrap_or_default();
         TraceEntry {
-            operator: Some(went.operator.clone()).filter(|_| !is_own),
+            operator: (!is_own).then(|| went.operator.clone()),
             message: went.reason.clone(),
             code: match went.kind {
                 _ if is_own && names.is_empty() => Some("not_earned".to_owned()),

@@ -9,7 +9,7 @@ use engine::{
     TaskData, TaskDecided, TaskOpened, TaskOrigin, TimerArmed, Variables, Wait, WorkItem,
 };
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rocksdb::{DB, IteratorMode};
 use uuid::Uuid;
 
@@ -32,7 +32,7 @@ fn events(instance: &Instance, key: Key, random: &mut StdRng, now: u64) -> Vec<E
         let awaited = Event::from(AcknowledgeAwaited { cancels: false });
         let root = Key::instance_of(PARTITION, random.random_range(1..3));
         let parent = Parent { instance: root, call: LocalId(3), depth: 1 };
-        let parent = Some(parent).filter(|_| root != key);
+        let parent = (root != key).then_some(parent);
         let business_key = None;
         let started = InstanceStarted { key, definition, business_key, initiator, parent, at };
         let family = parent.map(|_| Event::from(RootCaller { root }));

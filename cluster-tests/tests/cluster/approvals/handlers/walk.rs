@@ -3,7 +3,7 @@
 use cluster_tests::ledger::{self, EVENTS};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::*;
 

@@ -2,7 +2,7 @@
 
 use cluster_tests::{Load, take_turn};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::*;
 

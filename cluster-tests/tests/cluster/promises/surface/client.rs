@@ -250,7 +250,7 @@ impl Writer<'_> {
         self.visit_item_impl_mut(&mut block);
         let name = text(&block.self_ty);
         let mut implemented = None;
-        if let Some((_, path, _)) = &block.trait_ {
+        if let Some((path, _)) = &block.trait_ {
             if text(path).contains(&format!("{CLIENT}::")) {
                 // Only private items keep their full path, and no caller depends on those.
                 return;
@@ -367,12 +367,18 @@ fn imports(tree: &UseTree, before: &[String]) -> Vec<(String, Vec<String>)> {
 /// A signature without the names of the function and its arguments.
 fn signature(of: &syn::Signature) -> String {
     let inputs = of.inputs.iter().map(|input| match input {
-        syn::FnArg::Receiver(it) => text(&it.ty).replace("Self", "self"),
+        syn::FnArg::Receiver(it) => match &it.kind {
+            syn::ReceiverKind::Reference(and, life, change) => {
+                text(&quote::quote!(#and #life #change self))
+            }
+            syn::ReceiverKind::Typed(_, of) => text(of).replace("Self", "self"),
+            _ => "self".to_owned(),
+        },
         syn::FnArg::Typed(it) => text(&it.ty),
     });
     let inputs = Vec::from_iter(inputs).join(", ");
-    let syn::Signature { constness, asyncness, unsafety, generics, output, .. } = of;
-    let words = quote::quote!(#constness #asyncness #unsafety fn #generics);
+    let syn::Signature { constness, asyncness, safety, generics, output, .. } = of;
+    let words = quote::quote!(#constness #asyncness #safety fn #generics);
     let result = format!("{} {}", text(output), text(&generics.where_clause));
     format!("{}({inputs}) {}", text(&words), result.trim()).trim_end().to_owned()
 }

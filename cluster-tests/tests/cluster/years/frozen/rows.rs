@@ -74,7 +74,7 @@ impl Replica {
     }
 }
 
-type Carried = EntryPayload<Payload, u64, Peer>;
+type Carried = EntryPayload<Payload, Membership>;
 
 fn carrying(record: &Record) -> Carried {
     EntryPayload::Normal(Payload::of(record).unwrap())

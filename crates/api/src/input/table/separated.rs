@@ -8,7 +8,7 @@ use super::{Cell, Expected, Room, Table};
 use crate::input::{Unreadable, is_web_page};
 
 /// Of two that are equally good, the first counts.
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const SEPARATORS: [u8; 4] = *b",;\t|";
 /// The header begins within so many bytes.
 const HEAD_BYTES: usize = 32 * 1024;
 /// Most bytes of a row.

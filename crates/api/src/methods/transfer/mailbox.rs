@@ -174,7 +174,7 @@ pub(super) async fn take(
             (None, "repeats of some requests are not noticed, because keys are different here")
         }
         MailLine::TimerStart { definition, switched_off, .. } => (
-            Some(definition.clone()).filter(|_| !switched_off),
+            (!switched_off).then(|| definition.clone()),
             "its version is not the newest here, whose timers stay as they are",
         ),
     };

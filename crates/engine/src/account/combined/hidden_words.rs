@@ -36,7 +36,7 @@ pub(super) fn overruled(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     }
     let is_hidden = |(node, word): &&Said| {
         let is_named = readers::words_behind(ctx.model, *node).contains(word.as_str());
-        let tells = |it: &Visit| reads(ctx, it, Some(word.as_str()).filter(|_| is_named));
+        let tells = |it: &Visit| reads(ctx, it, is_named.then_some(word.as_str()));
         let own = earlier.iter().filter(|it| it.element == *node && is_by_rules(ctx, it, word));
         let Some(own) = own.max_by_key(|it| it.left) else { return false };
         let weigh = if own.called.is_empty() { weight::of } else { weight::of_call };

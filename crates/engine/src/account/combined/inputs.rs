@@ -330,7 +330,7 @@ pub(super) fn mapped_values(
         let said = trail::as_said(source, words::as_read(ctx.model, word));
         evaluate::value_with(ctx, branch, &mapping.expression, &said).ok()
     });
-    Some([yes?, no?]).filter(|_| matches!(source.kind, ElementKind::UserTask(_)))
+    matches!(source.kind, ElementKind::UserTask(_)).then_some([yes?, no?])
 }
 
 /// The visits that stand up to one, without those for other items.

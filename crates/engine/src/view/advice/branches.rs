@@ -90,7 +90,7 @@ impl<'m> Choice<'m> {
         let Flow { id, position, .. } = self.lines[line];
         let message = format!("the condition of {id} can never be true");
         let advice = Advice::new("branch-never-true", (id, *position), message, "Mend it.");
-        Some(advice).filter(|_| !self.is_possible(only(line), 0))
+        (!self.is_possible(only(line), 0)).then_some(advice)
     }
 
     fn never_taken(&self, line: usize) -> Option<Advice> {
@@ -134,7 +134,7 @@ impl<'m> Choice<'m> {
         let message = format!("some values fit no condition behind {id}, so the flow stops there");
         let advice =
             Advice::new("branches-leave-gap", (id, *position), message, "Add a default line.");
-        Some(advice).filter(|_| all_exact && !self.has_texts && self.cases.contains(&0))
+        (all_exact && !self.has_texts && self.cases.contains(&0)).then_some(advice)
     }
 }
 

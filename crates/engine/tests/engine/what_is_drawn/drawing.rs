@@ -350,7 +350,7 @@ impl Net {
         let fork = self.behind(before, Kind::Fork, inside.parent);
         let end = self.add(end, inside.parent);
         self.nodes[end].fork = Some(fork);
-        let join = Some(end).filter(|_| self.nodes[end].kind != Kind::Join);
+        let join = (self.nodes[end].kind != Kind::Join).then_some(end);
         for way in ways {
             let last = self.row(way, fork, Inside { join, is_main: false, ..inside });
             self.nodes[last].next.push(end);
