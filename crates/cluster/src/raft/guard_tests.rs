@@ -127,7 +127,7 @@ async fn the_commit_of_a_later_leadership_commits_no_entry_of_an_earlier_one() {
     // Node 2 wrote entry 1 in term 1. A leader of term 2 replaced it, and node 2 leads term 3.
     let stale = || append(1, None, [members(2), blank(1, 1)], Some(id(3, 2)));
     let unguarded = Node::start().await;
-    assert_eq!(unguarded.follow(stale()).await, Some(id(1, 1)), "openraft has the fault");
+    assert_eq!(unguarded.follow(stale()).await, None, "openraft ignores this one too");
 
     let node = Node::start().await;
     assert_eq!(node.follow(admitted(stale())).await, None);

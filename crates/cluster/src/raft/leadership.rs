@@ -30,11 +30,9 @@ pub async fn follow(node: NodeId, group: Arc<Group>, spawn: SpawnActors, stop: C
     // The term in which this node leads and its actors run.
     let mut serving: Option<u64> = None;
     loop {
-        let (leads, leader, term) = {
-            let now = metrics.borrow_and_update();
-            let leads = now.state == ServerState::Leader && now.current_leader == Some(node);
-            (leads, now.current_leader, now.vote.leader_id.term)
-        };
+        let seen = metrics.borrow_and_update().clone();
+        let (leader, term) = (seen.current_leader, seen.vote.leader_id.term);
+        let leads = seen.state == ServerState::Leader && leader == Some(node);
         // A halted node leads only to pass its entries on.
         let wanted = (leads && group.harm() < Harm::Halted).then_some(term);
         let keeps = wanted == serving;
@@ -49,8 +47,13 @@ pub async fn follow(node: NodeId, group: Arc<Group>, spawn: SpawnActors, stop: C
             before.stop().await;
         }
         let ended = actors_end(group.actors());
+        // The metrics also change with each message of the leader, which must wake nobody.
+        let changed = metrics.wait_until(|now| {
+            (now.vote, now.state, now.current_leader, &now.membership_config)
+                != (seen.vote, seen.state, seen.current_leader, &seen.membership_config)
+        });
         tokio::select! {
-            changed = metrics.changed() => if changed.is_err() { break },
+            changed = changed => if changed.is_err() { break },
             () = ended => {
                 tracing::error!(event = "actors_ended", partition = group.partition.0);
                 serving = None;
