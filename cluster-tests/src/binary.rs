@@ -24,8 +24,9 @@ pub(crate) fn planted_binary() -> PathBuf {
 
 fn profile_folder() -> PathBuf {
     let test = std::env::current_exe().expect("a running test knows its file");
-    let deps = test.parent().expect("a file stands in a folder");
-    if deps.ends_with("deps") { deps.parent().unwrap_or(deps) } else { deps }.to_owned()
+    // A test lies in `build/PACKAGE/HASH/out`, and a program in the folder itself.
+    let levels = if test.parent().is_some_and(|it| it.ends_with("out")) { 5 } else { 1 };
+    test.ancestors().nth(levels).expect("it stands in the folder of a profile").to_owned()
 }
 
 fn find() -> PathBuf {

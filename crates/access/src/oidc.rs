@@ -253,6 +253,7 @@ impl Provider {
                 Err(ErrorKind::InvalidIssuer) => "it is from another issuer",
                 Err(ErrorKind::InvalidAudience) => "it is for another audience",
                 Err(ErrorKind::MissingRequiredClaim(_)) => "it lacks exp, iss or aud",
+                Err(ErrorKind::InvalidClaimFormat(_)) => "its exp or nbf is no time",
                 Err(_) => why,
             };
         }
