@@ -187,8 +187,9 @@ fn deep_nesting_is_refused_whatever_the_limits() {
         ..xml::Limits::default()
     };
     let limits = Limits { xml, boxed_depth_max: 1_000_000, ..Limits::default() };
+    // The XML library reads 65,535 levels.
     let deep = |open: &str, close: &str| {
-        decision(&format!("{}{}{}", open.repeat(50_000), literal("1"), close.repeat(50_000)))
+        decision(&format!("{}{}{}", open.repeat(20_000), literal("1"), close.repeat(20_000)))
     };
     let files = [
         deep("<list>", "</list>"),

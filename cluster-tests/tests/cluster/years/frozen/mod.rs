@@ -69,6 +69,15 @@ fn frames() -> Vec<String> {
     fields.chain(lines.iter().filter(is_kind).map(|it| (*it).to_owned())).collect()
 }
 
+/// The made-up memberships of 0.1.0 have one voter, and one node with the next number. No release could store that, and
+/// openraft refuses to read it.
+fn make_voter_a_node(sample: &mut [u8]) {
+    let is_it = |it: &[u8]| matches!(*it, [1, 1, voter, 1, node] if node == voter + 1);
+    if let Some(at) = sample.windows(5).position(is_it) {
+        sample[at + 4] -= 1;
+    }
+}
+
 fn records_in(samples: &[(String, Vec<u8>)]) -> Vec<Record> {
     samples.iter().filter(|it| it.0 == "record").map(|it| decode(&it.1).unwrap()).collect()
 }
@@ -114,6 +123,8 @@ async fn check(release: &Path, now: &Shapes) {
         |line: &String| line.split_once(' ').map(|(of, it)| (of.to_owned(), unhex(it))).unwrap();
     let mut samples = Samples(lines(&release.join("samples.txt")).iter().map(split).collect());
     let records = records_in(&samples.0);
+    let with_members = samples.0.iter_mut().filter(|it| ["members", "append"].contains(&&*it.0));
+    with_members.for_each(|it| make_voter_a_node(&mut it.1));
     node::formats::formats(&mut samples);
     let unnamed = samples.0.iter().find(|it| !TRANSLATED.contains(&&*it.0));
     assert_eq!(unnamed.map(|it| &it.0), None, "a type is not named any more");

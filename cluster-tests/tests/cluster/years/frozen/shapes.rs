@@ -217,6 +217,9 @@ impl<'de> de::Deserializer<'de> for &mut Shapes {
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         let count = usize::from(!self.is_brief);
+        // The voter of a membership must be one of its nodes, so that number comes again.
+        self.number -=
+            u8::from(self.around.last().is_some_and(|it| it.contains("MembershipFields")));
         self.plain("map", &[], |it| visitor.visit_map(Items(it, count)))
     }
 
