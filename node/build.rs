@@ -2,6 +2,8 @@
 //! into `console/dist`. Without them, as under `cargo install`, it builds the console in `OUT_DIR`.
 //!
 //! It never writes into the sources, and never fails for want of Node: the list is empty then.
+//!
+//! It also links the C++ runtime into the program.
 
 use std::error::Error;
 use std::fmt::Write as _;
@@ -18,6 +20,7 @@ const PAGE: &str = "index.html";
 fn main() -> Result<(), Box<dyn Error>> {
     let console = Path::new(&env::var("CARGO_MANIFEST_DIR")?).with_file_name("console");
     let out = PathBuf::from(env::var("OUT_DIR")?);
+    link_runtime(&out)?;
     let dist = console.join("dist");
     // Cargo would run this at every build for a path that is not there.
     watch(if dist.exists() { &dist } else { &console });
@@ -34,6 +37,20 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
     };
     Ok(fs::write(out.join("console.rs"), format!("&[{list}]"))?)
+}
+
+/// The compiler of RocksDB may be newer than the `libstdc++.so` of the system on which the program runs. The linker takes
+/// the archive instead if it finds that first.
+fn link_runtime(out: &Path) -> io::Result<()> {
+    const ARCHIVE: &str = "libstdc++.a";
+    let found = Command::new("c++").arg(format!("-print-file-name={ARCHIVE}")).output();
+    let found = found.map(|it| PathBuf::from(String::from_utf8_lossy(&it.stdout).trim()));
+    let is_native = env::var_os("HOST") == env::var_os("TARGET") && env::var_os("CXX").is_none();
+    if let Some(archive) = found.ok().filter(|it| is_native && it.is_absolute()) {
+        fs::write(out.join(ARCHIVE), fs::read(archive)?)?;
+        println!("cargo::rustc-link-search=native={}", out.display());
+    }
+    Ok(())
 }
 
 fn watch(path: &Path) {

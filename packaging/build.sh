@@ -57,16 +57,16 @@ mv "$deb/usr/share/doc/quorate/"{LICENSE,copyright}
 size=$(du --summarize --block-size=1K "$deb" | cut -f1)
 install -D --mode=0755 --target-directory "$deb/DEBIAN" packaging/debian/{postinst,prerm}
 install --mode=0644 packaging/debian/conffiles "$deb/DEBIAN/"
-# The compiler may be newer than the distribution. GCC n has all symbols up to GLIBCXX_3.4.(n + 18).
-symbols=$(grep --text --only-matching --perl-regexp 'GLIBCXX_3\.4\.\K[0-9]+' "$program" | sort -n | tail -n 1)
-libstdcxx=$({ echo $((symbols - 18)) && c++ -dumpversion; } | sort -V | sed -n 1p)
+# The program contains the C++ runtime, unless CXX has named another compiler.
+runtime=
+[[ $(ldd "$program") != *libstdc++* ]] || runtime="libstdc++6 (>= $(${CXX:-c++} -dumpversion)), "
 cat >"$deb/DEBIAN/control" <<END
 Package: quorate
 Version: $version
 Architecture: $architecture
 Maintainer: ${MAINTAINER:-The authors of Quorate}
 Installed-Size: $size
-Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), libstdc++6 (>= $libstdcxx), libgcc-s1, libssl3, passwd
+Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), ${runtime}libgcc-s1, libssl3, passwd
 Recommends: ca-certificates
 Section: database
 Priority: optional
