@@ -123,7 +123,8 @@ async fn check(release: &Path, now: &Shapes) {
         |line: &String| line.split_once(' ').map(|(of, it)| (of.to_owned(), unhex(it))).unwrap();
     let mut samples = Samples(lines(&release.join("samples.txt")).iter().map(split).collect());
     let records = records_in(&samples.0);
-    let with_members = samples.0.iter_mut().filter(|it| ["members", "append"].contains(&&*it.0));
+    let with_members =
+        samples.0.iter_mut().filter(|it| ["members", "append", "chunk"].contains(&&*it.0));
     with_members.for_each(|it| make_voter_a_node(&mut it.1));
     node::formats::formats(&mut samples);
     let unnamed = samples.0.iter().find(|it| !TRANSLATED.contains(&&*it.0));
