@@ -117,7 +117,7 @@ fn due(
 /// A deadline has passed. The caller has checked that its timer is open and due.
 pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
     let Some(activity) = ctx.state().activity(timer) else { return };
-    let (element, host) = (activity.element, activity.state.host());
+    let (element, host, began) = (activity.element, activity.state.host(), activity.revision);
     ctx.emit(TimerFired { timer, at: ctx.now });
     let Some(task) = host.filter(|host| ctx.state().task(*host).is_some()) else { return };
     let ElementKind::UserTask(source) = &ctx.element(element).kind else { return };
@@ -131,10 +131,10 @@ pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
     };
     match &deadline.action {
         DeadlineAction::Remind => remind(ctx, task),
-        DeadlineAction::Pass => approve(ctx, task, index, None),
+        DeadlineAction::Pass => approve(ctx, task, (index, began), None),
         DeadlineAction::Reject => ended(ctx, REJECT),
         DeadlineAction::Line(word) if approval::is_approval(Some(word)) => {
-            approve(ctx, task, index, Some(word));
+            approve(ctx, task, (index, began), Some(word));
         }
         DeadlineAction::Line(word) => ended(ctx, word),
         DeadlineAction::Escalate => escalate(ctx, task),
@@ -151,8 +151,8 @@ pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
 const UNANSWERED: &str = "somebody who has refused has not decided again";
 
 /// Approves the task for everybody who has not decided, unless a person could not approve it now
-/// either. Rejects that were made still count.
-fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
+/// either. Rejects that were made still count. `began` is the revision at which the deadline was started.
+fn approve(ctx: &mut Ctx<'_>, task: LocalId, (index, began): (u32, u64), word: Option<&str>) {
     let activity = ctx.state().activity(task).expect("the task is open");
     if form::lacks_fields(ctx, activity.branch, activity.element) {
         let why = "its deadline approves it, and a required field is empty";
@@ -160,8 +160,8 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     }
     let (branch, element) = (activity.branch, activity.element);
     let rules = approval::rules_of(ctx.model, activity);
-    let was_over = due(ctx, branch, &rules.deadlines[index as usize])
-        .is_ok_and(|it| it.due < activity.opened_at);
+    let anew = due(ctx, branch, &rules.deadlines[index as usize]).ok().map(|it| it.due);
+    let was_over = anew.is_some_and(|it| it < activity.opened_at);
     let speaks_for = if word.is_some() { WorkItem::is_pending } else { WorkItem::is_open };
     let had_no_time =
         (activity.visit > 1 && was_over).then_some("it was over before the task was opened again");
@@ -179,6 +179,11 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
         paid_before::may_refund(ctx, element)
     };
     let why = why.or(claims_money.then_some("only a person can say that the money has moved"));
+    // A date can't start anew for a new value.
+    let is_outdated = passes
+        && anew.is_none_or(|it| it <= ctx.now)
+        && !rests::of_vote(ctx, branch, element, began).is_empty();
+    let why = why.or(is_outdated.then_some("a guarded value has changed since it began"));
     let why = why.or(had_no_time).map(str::to_owned);
     if let Some(why) = why.or_else(objection) {
         let why = format!("its deadline approves it, and {why}");

@@ -211,3 +211,14 @@ fn the_note_of_a_clerk_answers_no_rejected_call_where_there_are_guards() {
     family.caller(&format!("complete d user=bob $note=1; {HOUR}"));
     says(&family.state(), "c lacks the approval");
 }
+
+#[test]
+fn a_date_approves_no_guarded_value_that_is_newer_than_the_task() {
+    let process = "start s -> f\nand f -> a, k
+        user a who=cfo +guarded=amount deadline=2026-01-31T11:00:00Z/pass -> j
+        user k assignee=clerk -> j\nand j -> pay\njob pay pays=true -> e\nend e";
+    for (change, wanted) in [("$note=x", "pay"), ("$amount=90000", "a, j")] {
+        let acts = format!("wait 3599000; complete k user=clerk {change}; wait 1000");
+        assert_eq!(after(process, IDLE, &acts).state(), wanted);
+    }
+}
