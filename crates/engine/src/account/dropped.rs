@@ -314,7 +314,7 @@ fn has_passed_by(ctx: &Ctx<'_>, node: ElementIndex, rule: fn(&Automatic) -> bool
     !visits.is_empty() && visits.iter().all(|it| is_empty(it.1))
 }
 
-fn is_rule_of_people(rule: &Automatic) -> bool {
+pub(super) fn is_rule_of_people(rule: &Automatic) -> bool {
     matches!(rule, Automatic::Nobody | Automatic::Initiator | Automatic::Repeated { .. })
 }
 

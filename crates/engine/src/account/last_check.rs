@@ -12,8 +12,8 @@ use super::recount::Retry;
 use super::{
     Entry, Point, called, calls, can_approve, choices, combined, copies, debts, dropped,
     earlier_rounds, elsewhere, handed_in, interrupted, jumped_over, kept_branches, levels, locals,
-    lost_events, open_work, paid_before, pays, recount, refusals, rests, tokens, tried_payments,
-    unfinished_calls, waivers, way,
+    lost_events, open_work, paid_before, pays, recount, refusals, rests, spared, tokens,
+    tried_payments, unfinished_calls, waivers, way,
 };
 use crate::approval::valid_decisions::as_told;
 use crate::back::{self, Spot};
@@ -30,6 +30,9 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let mut found = recount::unearned(ctx, to);
     found.extend(waivers::outdated(ctx, to));
     found.extend(dropped::owed(ctx));
+    let mut spared = spared::owed(ctx, to);
+    spared.retain(|it| found.iter().all(|known| known.element != it.element));
+    found.extend(spared);
     found.extend(lost_events::owed(ctx, to));
     found.extend(earlier_rounds::lost_guards(ctx));
     found.extend(kept_branches::owed(ctx, to));

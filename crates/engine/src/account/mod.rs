@@ -43,6 +43,7 @@ pub(crate) mod paid_before;
 mod jumped_over;
 pub(crate) mod debts;
 mod dropped;
+mod spared;
 pub(crate) mod lost_events;
 pub(crate) mod objections;
 mod earlier_rounds;

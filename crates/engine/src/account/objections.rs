@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, Mode, OnReject};
 
 pub(crate) use self::same_request::{
-    before_line_back, could_answer, is_same_request, is_unchanged, outlasts_initiator, refusers,
-    refusers_in,
+    before_line_back, could_answer, is_bookkeeping, is_same_request, is_unchanged,
+    outlasts_initiator, refusers, refusers_in,
 };
 use super::called::inside;
 use super::{Point, can_reach};

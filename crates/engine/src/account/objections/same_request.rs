@@ -63,7 +63,7 @@ pub(crate) fn is_unchanged(ctx: &Ctx<'_>, since: u64) -> bool {
 }
 
 /// True for a count, a flag or an outcome that the file has set.
-fn is_bookkeeping(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
+pub(crate) fn is_bookkeeping(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
     let is_flag = matches!(ctx.state().variable(branch, name), Some(Value::Bool(_)));
     OUTCOME_VARIABLES.contains(&name)
         || ((is_flag || ctx.model.builds_on(name) || ctx.model.stands_for_decisions(name))

@@ -1,0 +1,149 @@
+//! A flag or a count spares nobody who has refused, however the request comes round.
+
+use crate::one_account::Family;
+
+const SEEN: &str = "<scriptTask id='t'><extensionElements><zeebe:script resultVariable='seen' \
+    expression='= true'/></extensionElements></scriptTask>";
+const ROUNDS: &str = "<scriptTask id='t'><extensionElements><zeebe:script resultVariable='rounds' \
+    expression='= if rounds = null then 1 else rounds + 1'/></extensionElements></scriptTask>";
+const NEED: &str = "<scriptTask id='n'><extensionElements><zeebe:script resultVariable='need' \
+    expression='= amount > 50 and seen != true'/></extensionElements></scriptTask>\nflow n -> g";
+const PAY: &str = "job pay pays=true -> e\nend e";
+const IDLE: &str = "start s -> e\nend e";
+const STOP: &str = "a has refused, and only";
+
+fn start(caller: &str, called: &str) -> Family {
+    let mut family = Family::start(caller, called);
+    family.members.iter_mut().for_each(|it| it.may_stop = true);
+    family
+}
+
+/// A gateway with a condition leads to a script and the task `a`, whose reject leads back to the first element.
+fn rejected((first, more): (&str, &str), condition: &str, script: &str, rules: &str) -> Family {
+    let mut family = start(
+        &format!(
+            "start s -> {first}\n{more}\nxor g -> t [= {condition}], pay default\n{script}\nflow t -> a
+            user a who=cfo {rules} -> x\nxor x -> fix [= decision = \"reject\"], pay default
+            user fix assignee=ines -> {first}\n{PAY}"
+        ),
+        IDLE,
+    );
+    family.caller("complete a user=cfo decision=reject");
+    family
+}
+
+#[test]
+fn only_a_new_value_leads_a_rework_past_who_has_refused() {
+    let drawings = [
+        (("g", ""), "amount > 50 and seen != true", SEEN),
+        (("g", ""), "amount > 50 and rounds = null", ROUNDS),
+        (("g", ""), "amount > 50 and decisions.a = null", SEEN),
+        (("n", NEED), "need", SEEN),
+    ];
+    for (first, condition, script) in drawings {
+        for rules in ["", "+guarded=amount"] {
+            for (change, wanted) in [("", STOP), ("$amount=9000", STOP), ("$amount=10", "pay")] {
+                let mut family = rejected(first, condition, script, rules);
+                family.caller(&format!("complete fix user=ines {change}"));
+                let state = family.state();
+                assert!(state.contains(wanted), "{condition} {rules} {change}: {state}");
+            }
+        }
+    }
+}
+
+#[test]
+fn that_stop_asks_again_or_is_waived() {
+    for (mend, wanted) in [("", "a"), ("skip", "pay")] {
+        let mut family = rejected(("g", ""), "seen != true", SEEN, "");
+        family.caller("complete fix user=ines");
+        family.caller(&format!("mend #{} {mend} groups=admin reason=x", family.incident()));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_flag_spares_nobody_after_a_new_submit_or_by_a_skip() {
+    let mut family = start(
+        &format!(
+            "start s -> g\nxor g -> t [= seen != true], pay default\n{SEEN}\nflow t -> a
+            user a who=cfo +onReject=initiator -> pay\n{PAY}"
+        ),
+        IDLE,
+    );
+    family.caller("complete a user=cfo decision=reject; complete s user=ines $amount=9000");
+    assert!(family.state().contains(STOP), "{}", family.state());
+
+    let mut family = start(
+        &format!(
+            "start s -> a\nuser a who=cfo +autoSkip==seen~=~true -> t\n{SEEN}\nflow t -> x
+            xor x -> fix [= decision = \"reject\"], pay default\nuser fix assignee=ines -> a\n{PAY}"
+        ),
+        IDLE,
+    );
+    family.caller("complete a user=cfo decision=reject; complete fix user=ines");
+    assert!(family.state().contains(STOP), "{}", family.state());
+}
+
+#[test]
+fn a_flag_spares_nobody_in_a_call_or_before_it() {
+    let back = format!(
+        "CALL\nflow c -> x\nxor x -> fix [= calledOutcomeClass = \"rejected\"], pay default
+        user fix assignee=ines -> t\n{SEEN}\n{PAY}"
+    );
+    let gate = "xor g -> TO [= amount > 50 and seen != true], ELSE default";
+    let [outer, inner] =
+        [["c", "pay"], ["a", "e"]].map(|[to, other]| gate.replace("TO", to).replace("ELSE", other));
+    let task = "user a who=cfo -> e\nend e";
+    for (caller, called) in [
+        (format!("start s -> g\n{outer}\n{back}\nflow t -> g"), format!("start s -> a\n{task}")),
+        (format!("start s -> c\n{back}\nflow t -> c"), format!("start s -> g\n{inner}\n{task}")),
+    ] {
+        for (change, is_paid) in [("", false), ("$amount=9000", false), ("$amount=10", true)] {
+            let mut family = start(&caller, &called);
+            family.child("complete a user=cfo decision=reject");
+            family.caller(&format!("complete fix user=ines {change}"));
+            assert_eq!(family.state() == "pay", is_paid, "{caller} {change}");
+        }
+    }
+}
+
+#[test]
+fn a_task_that_finds_nobody_does_not_pass_the_request_that_it_has_refused() {
+    let model = format!(
+        "start s -> a\nuser a who.groups=finance +onEmpty=pass +guarded=amount -> x
+        xor x -> fix [= decision = \"reject\"], pay default\nuser fix assignee=ines -> a\n{PAY}"
+    );
+    let mut family = Family::of(&model, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("person ines; person cfo groups=finance; start by=ines $amount=100");
+    family.caller("complete a user=cfo groups=finance decision=reject; person cfo");
+    family.caller("complete fix user=ines");
+    assert!(family.state().contains("nobody was asked there"), "{}", family.state());
+}
+
+#[test]
+fn another_approver_answers_a_refusal_and_the_initiator_may_give_up() {
+    let rework =
+        "user a who=cfo +guarded=amount -> x\nxor x -> fix [= decision = \"reject\"], w default
+        job w -> e\nend e";
+    let mut family = Family::start(
+        &format!(
+            "start s -> g\nxor g -> a [= seen != true], d default\nuser d assignee=dan -> w
+            {rework}\nuser fix assignee=ines -> t\n{SEEN}\nflow t -> g"
+        ),
+        IDLE,
+    );
+    family.caller("complete a user=cfo decision=reject; complete fix user=ines");
+    family.caller("complete d user=dan");
+    assert_eq!(family.state(), "w");
+
+    let mut family = Family::start(
+        &format!(
+            "start s -> g\nxor g -> e [= quit = true], a default\n{rework}\nuser fix assignee=ines -> g"
+        ),
+        IDLE,
+    );
+    family.caller("complete a user=cfo decision=reject; complete fix user=ines $quit=true");
+    assert_eq!(family.state(), "completed e");
+}
