@@ -228,6 +228,14 @@ impl Instance {
             .then_some((visit, record))
     }
 
+    /// True if an attempt of an open job may have acted before the present one.
+    pub(crate) fn has_earlier_attempt(&self, job: LocalId) -> bool {
+        self.job(job).is_some_and(|job| {
+            let dispatch = job.dispatch.and_then(|it| self.dispatches.get(&it));
+            job.attempt > 1 || dispatch.is_some_and(|it| it.progress.may_have_acted)
+        })
+    }
+
     /// The visit whose answer a branch waits for, if that is all that the branch does.
     pub(crate) fn awaited_by(&self, branch: LocalId) -> Option<VisitId> {
         let Place::Activity(job) = self.branches.get(&branch)?.at else { return None };

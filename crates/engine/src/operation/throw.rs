@@ -2,6 +2,7 @@
 
 use super::job::check_attempt;
 use super::{activity_of, check_bytes, check_text, check_variables};
+use crate::back::effects;
 use crate::command::{ThrowError, ThrowEscalation};
 use crate::ctx::Ctx;
 use crate::data::data_object::Place;
@@ -28,7 +29,7 @@ pub(crate) fn error(ctx: &mut Ctx<'_>, command: &ThrowError) -> Result<(), Rejec
         ActivityState::Task(_) => false,
         _ => return Err(Rejection::ActivityNotOpen(id)),
     };
-    if crate::back::effects::awaited::refuse(ctx, id, code, message) {
+    if effects::awaited::refuse(ctx, id, code, message) {
         return Ok(());
     }
     if !is_job && throw::catcher(ctx, branch, Kind::Error, code).is_none() {
@@ -44,6 +45,7 @@ pub(crate) fn error(ctx: &mut Ctx<'_>, command: &ThrowError) -> Result<(), Rejec
         message: message.clone(),
         variables: variables.clone(),
     };
+    effects::keep_earlier_attempt(ctx, id);
     if !throw::throw(ctx, branch, element, &thrown) {
         let text = throw::not_caught(code);
         let message = if message.is_empty() { text.clone() } else { message.clone() };

@@ -129,3 +129,33 @@ fn a_skip_before_a_payment_does_not_settle_its_missing_answer() {
         family.caller(&format!("mend #{} skip user=root groups=admin", family.incident()));
     }
 }
+
+#[test]
+fn a_business_error_speaks_only_for_its_own_attempt() {
+    let undone =
+        "boundary u on=pay compensate=refund\njob refund undoes\npolicy compensate=interrupt";
+    for (next, handler) in [("pay", ""), ("hand", ""), ("pay", undone)] {
+        let process = format!(
+            "pay\njob pay pays=true -> e\nboundary t on=pay error=E -> x\nend e\n{handler}
+            xor x -> {next} [= true], hand default\n{HAND} -> e"
+        );
+        for lost in ["wait 60000", "fail-job pay"] {
+            says(&after(&process, &format!("activate pay; {lost}; activate pay; error pay")), PAID);
+        }
+        assert_eq!(after(&process, "activate pay; wait 60000; error pay attempt=1"), next);
+        let mail = process.replace("job pay pays=true", "job pay");
+        assert_eq!(after(&mail, "activate pay; wait 60000; activate pay; error pay"), next);
+    }
+}
+
+#[test]
+fn a_business_error_does_not_settle_an_earlier_attempt_that_is_awaited() {
+    let process = "f\nand f -> pay, b\njob pay pays=true -> e\nboundary u on=pay compensate=refund
+        job refund undoes\nuser b who=bob back.outOfParallel=true -> e\nend e";
+    for (meanwhile, stops) in [("wait 60000; activate pay", true), ("wait 0", false)] {
+        let acts = format!(
+            "activate pay; return b user=bob to=a siblings=cancel; {meanwhile}; error pay; complete a user=mia; complete b user=bob"
+        );
+        assert_eq!(after(process, &acts).contains(PAID), stops, "{meanwhile}");
+    }
+}

@@ -3,7 +3,7 @@
 //! The job is open on a branch without visits. Its answer moves no token and sets no variable: it only says
 //! whether there is anything to undo.
 
-use super::close_unanswered;
+use super::{close_unanswered, keep_earlier_attempt};
 use crate::back;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -38,6 +38,7 @@ pub(crate) fn refuse(ctx: &mut Ctx<'_>, job: LocalId, code: &str, message: &str)
         return false;
     }
     let (element, code, message) = (visit.0, code.to_owned(), message.to_owned());
+    keep_earlier_attempt(ctx, job);
     ctx.emit(ErrorThrown { branch, element, code, message, caught_by: None, at: ctx.now });
     region::cancel_activity(ctx, job);
     end(ctx, branch, element);

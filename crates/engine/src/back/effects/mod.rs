@@ -248,6 +248,17 @@ pub(crate) fn close_unanswered(ctx: &mut Ctx<'_>, job: LocalId) {
     }
 }
 
+/// A job is about to throw a business error. That speaks only for its own attempt, so an earlier one of a payment stays.
+pub(crate) fn keep_earlier_attempt(ctx: &mut Ctx<'_>, job: LocalId) {
+    if let Some((visit, record)) = ctx.state().effect_of(job)
+        && record.undoes.is_none()
+        && ctx.element(visit.0).extras().pays == Some(true)
+        && ctx.state().has_earlier_attempt(job)
+    {
+        write_fate(ctx, visit, Fate::Stays);
+    }
+}
+
 fn write_fate(ctx: &mut Ctx<'_>, (element, visit): VisitId, fate: Fate) {
     let was = ctx.state().effects().get((element, visit)).and_then(|it| it.fate);
     if was != Some(fate) && is_writable(ctx) {

@@ -296,14 +296,17 @@ impl Instance {
                 self.record_mut(of).state = state;
             }
         }
-        if let Some((visit, _)) = self.effect_of(id) {
-            self.effects.broken_off_at = self.revision;
+        if let Some((visit, record)) = self.effect_of(id) {
+            let (revision, is_given_up) = (self.revision, record.state == EffectState::Lost(None));
+            self.effects.broken_off_at = revision;
             let open = self.activities[&id].clone();
-            if self.has_not_acted(id) {
+            if is_given_up {
+                self.record_mut(visit).revision = revision;
+                self.forget_data(visit);
+            } else if self.has_not_acted(id) {
                 self.remove_record(visit);
             } else {
                 let job = matches!(open.state, ActivityState::Job(_)).then_some(open);
-                let revision = self.revision;
                 let record = self.record_mut(visit);
                 (record.state, record.revision) = (EffectState::Lost(job), revision);
             }
@@ -329,11 +332,8 @@ impl Instance {
                 if let Some(compensation) = self.undoing_around(it.branch) {
                     self.effects.undoing.entry(compensation).and_modify(|it| it.has_begun = true);
                 }
-                // A business error says that the work was not done.
-                if let Place::Activity(id) = self.branch(it.branch).at
-                    && let Some((visit, _)) = self.effect_of(id).filter(|_| self.job(id).is_some())
-                {
-                    self.remove_record(visit);
+                if let Place::Activity(id) = self.branch(it.branch).at {
+                    self.enter_error(id);
                 }
             }
             ThrowEvent::Compensable(it) => self.enter_completion(it),
@@ -348,6 +348,16 @@ impl Instance {
             }
             ThrowEvent::CompensationCompleted(it) => self.enter_end_of_handler(it.activity),
             ThrowEvent::Escalation(_) | ThrowEvent::CompensationOpened(_) => {}
+        }
+    }
+
+    /// A business error says that the work was not done, unless an earlier attempt stays. That one gets no answer any more.
+    fn enter_error(&mut self, id: LocalId) {
+        let Some((visit, record)) = self.job(id).and_then(|_| self.effect_of(id)) else { return };
+        if record.fate == Some(Fate::Stays) && self.has_earlier_attempt(id) {
+            self.record_mut(visit).state = EffectState::Lost(None);
+        } else {
+            self.remove_record(visit);
         }
     }
 
