@@ -141,3 +141,19 @@ fn a_clerk_behind_a_missing_confirmation_frees_no_second_payment() {
         says(&family.state(), PAID);
     }
 }
+
+#[test]
+fn a_deputy_without_an_answer_frees_no_second_payment() {
+    for wait in ["receive w message=ok key==1", "user w who=bob +guarded=amount"] {
+        for (answer, stops) in [("", true), ("$confirmed=false", false)] {
+            let mut family = start(&format!(
+                "job pay pays=true -> w\n{wait} -> x\nboundary t on=w duration=PT1H -> d\nuser d assignee=clerk -> x
+                xor x -> e [= confirmed = true], again default\njob again pays=true -> e"
+            ));
+            family
+                .caller(&format!("complete-job pay; wait 3600000; complete d user=clerk {answer}"));
+            says(&family.state(), if stops { PAID } else { "again" });
+            assert_eq!(family.state() == "again", !stops, "{wait}");
+        }
+    }
+}

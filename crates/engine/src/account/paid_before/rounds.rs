@@ -10,8 +10,9 @@ use super::{children, paid_at, way_for};
 use crate::account::{Point, called, calls, can_approve, can_reach, choices, pays, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
+use crate::data::evaluate::DECISIONS;
 use crate::event::GuardedKept;
-use crate::instance::{Activity, ActivityState, Instance, Place, Visit, kept};
+use crate::instance::{Activity, ActivityState, DECISION, Instance, Place, Visit, kept};
 use crate::key::LocalId;
 
 /// Marks the values of `paysFor` among those that a visit keeps. No variable begins so. A visit can't have a field for
@@ -250,7 +251,7 @@ fn happens_to(ctx: &Ctx<'_>, event: ElementIndex, step: ElementIndex) -> bool {
 
 /// The revision of the last timeout on the way of a branch, if its step could have been left out without that. What did
 /// not come in time may be the confirmation of a payment. A reminder that leads back to the wait is no such timeout, nor is a
-/// deputy who has the choice that the wait would have brought.
+/// deputy who has the choice that the wait would have brought, and makes it.
 fn timeout_before(ctx: &Ctx<'_>, branch: LocalId, way: &[Spot]) -> Option<u64> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let step = state.branch(branch).path.last()?.element;
@@ -258,23 +259,33 @@ fn timeout_before(ctx: &Ctx<'_>, branch: LocalId, way: &[Spot]) -> Option<u64> {
     let is_needed = |timer: &&Visit| {
         let Some(wait) = waiting_for_timer(ctx, timer.element) else { return false };
         let later = || {
-            visits()
-                .filter(|it| it.gave >= timer.gave && (it.left == 0 || it.left > timer.gave))
-                .map(|it| it.element)
+            visits().filter(|it| it.gave >= timer.gave && (it.left == 0 || it.left > timer.gave))
         };
-        if later().any(|it| it == wait) {
+        if later().any(|it| it.element == wait) {
             return false;
         }
         let exits = ctx.element(wait).outgoing.iter().map(|it| definition.flow(*it).target);
         let in_time = exits.filter(|it| *it != timer.element).map(Point::In);
         let may_leave_out = |from| can_approve(definition, Point::Out(from), Some(step));
         let is_deputy = |it| it != step && choices::asks_people(ctx, it) && may_leave_out(it);
-        match choices::is_approver(ctx, wait) || later().any(is_deputy) {
+        let is_chosen = (choices::is_approver(ctx, wait)
+            || later().any(|it| is_deputy(it.element)))
+            && !later().any(|it| lacks_answer(ctx, it) && may_leave_out(it.element));
+        match is_chosen {
             true => !can_reach(definition, in_time, None).contains(&Point::In(step)),
             false => may_leave_out(wait),
         }
     };
     visits().filter(is_needed).map(|it| it.gave).max()
+}
+
+/// True if a visit has taken its default line while a variable that its lines read had no value, and they read no decision.
+fn lacks_answer(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let Some(choice) = &visit.decision else { return false };
+    let read = || choices::read_at(ctx, visit.element);
+    choice.flows.iter().all(|it| ctx.model.definition().flow(*it).condition.is_none())
+        && read().all(|it| ![DECISION, DECISIONS].contains(&&**it))
+        && read().any(|it| choice.inputs.get(it).is_none_or(|it| *it == Value::Null))
 }
 
 /// The activity or the event-based gateway whose wait a timer ends.
