@@ -291,3 +291,28 @@ fn a_call_that_an_incident_repeats_does_not_pay_again() {
     family.caller(&format!("resolve #{}", family.incident()));
     says(&family.members[2].instance.incidents().values().next().unwrap().message, PAID);
 }
+
+#[test]
+fn two_calls_of_one_process_pay_an_item_once() {
+    let call = |id: &str, of: &str| {
+        format!(
+            "<callActivity id='{id}'><extensionElements><zeebe:calledElement processId='{of}'/></extensionElements></callActivity>"
+        )
+    };
+    for (key, second, values, stops) in [
+        ("paysFor=n", "child", "", 1),
+        ("paysFor=n", "child", "$n=2", 0),
+        ("paysFor=n", "inner", "", 0),
+        ("", "child", "", 0),
+    ] {
+        let called = format!("start s -> pay\njob pay pays=true {key} -> e\nend e");
+        let (c, d) = (call("c", "child"), call("d", second));
+        let process = format!("c\n{c}\nflow c -> b\nuser b who=bob -> d\n{d}\nflow d -> e\nend e");
+        let mut family = approved(&process, &called);
+        family.members[0].library.inner = Some(crate::support::model(&called));
+        family.caller("deploy inner=1");
+        family.child("complete-job pay");
+        family.caller(&format!("complete b user=bob {values}"));
+        assert_eq!(family.members[2].instance.incidents().len(), stops, "{key} {second} {values}");
+    }
+}

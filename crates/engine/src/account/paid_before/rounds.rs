@@ -26,6 +26,8 @@ type Site = (ElementIndex, Option<LocalId>);
 #[derive(Default)]
 struct Payment {
     nodes: Vec<String>,
+    /// The key of the process in which it was made.
+    process: String,
     /// What `paysFor` named when it began, there and at the activities around it.
     item: Vec<(String, Value)>,
     /// True if the flow has been at a place on its way again.
@@ -138,12 +140,12 @@ fn names_at<'c>(ctx: &'c Ctx<'_>, step: ElementIndex) -> Vec<&'c str> {
 fn may_be_repeated(ctx: &Ctx<'_>, step: ElementIndex, earlier: &Payment) -> bool {
     let own = names_at(ctx, step);
     let has_same_names = own.iter().all(|name| earlier.item.iter().any(|it| it.0 == *name));
-    match earlier.is_beside {
-        true => {
-            earlier.nodes.contains(&ctx.element(step).id) || (has_same_names && !own.is_empty())
-        }
-        false => earlier.is_behind_round || (earlier.is_before_event && has_same_names),
-    }
+    let is_same_step = earlier.nodes.contains(&ctx.element(step).id)
+        && *earlier.process == *ctx.state().definition().key;
+    // A step that names its item pays that once, whichever run or call has led to it.
+    (!own.is_empty() && (is_same_step || (earlier.is_beside && has_same_names)))
+        || (!earlier.is_beside
+            && (earlier.is_behind_round || (earlier.is_before_event && has_same_names)))
 }
 
 /// True if a branch has another value for something that an earlier payment was for. An item without a value is no
@@ -352,7 +354,8 @@ fn made_at(ctx: &Ctx<'_>, spot: Spot) -> Vec<Payment> {
     let mut found =
         Vec::from_iter(record.into_iter().flat_map(children).filter_map(inside).flatten());
     if found.is_empty() && !nodes.is_empty() {
-        found.push(Payment { nodes, ..Payment::default() });
+        let process = state.definition().key.to_string();
+        found.push(Payment { nodes, process, ..Payment::default() });
     }
     found
 }
