@@ -209,6 +209,7 @@ pub(crate) fn work(
 /// The work is done: runs the handlers after it, then the next stage.
 pub(crate) fn leave(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
     if let ElementKind::UserTask(_) = ctx.element(element).kind {
+        account::paid_before::rounds::keep_corrected_item(ctx, branch, element);
         people::keep_guarded(ctx, branch);
         if handler::has(ctx, element, handler::Phase::After) {
             approval::verdict::set(ctx, branch, element);

@@ -316,3 +316,20 @@ fn two_calls_of_one_process_pay_an_item_once() {
         assert_eq!(family.members[2].instance.incidents().len(), stops, "{key} {second} {values}");
     }
 }
+
+#[test]
+fn an_item_that_a_cashier_corrects_counts_with_both_values() {
+    for guard in ["", "+guarded=amount"] {
+        for (next, is_paid) in [("", false), ("$n=1", false), ("$n=3", true)] {
+            let process = format!("pay\nuser pay who=tom {guard} pays=true paysFor=n -> b\n{BACK}");
+            let mut family = approved(&process, IDLE);
+            family.caller(&format!("complete pay user=tom $n=2; {}", next_round(next)));
+            assert_eq!(family.state() == "pay", is_paid, "{guard} {next}");
+        }
+    }
+    let counts = "<userTask id='pay' quorate:assignee='tom' quorate:pays='true' quorate:paysFor='n'><extensionElements>\
+        <zeebe:ioMapping><zeebe:output source='= n + 1' target='n'/></zeebe:ioMapping></extensionElements></userTask>";
+    let mut family = approved(&format!("pay\n{counts}\nflow pay -> b\n{BACK}"), IDLE);
+    family.caller(&format!("complete pay user=tom; {}", next_round("")));
+    assert_eq!(family.state(), "pay");
+}

@@ -9,6 +9,7 @@ use expr::Value;
 use super::{children, paid_at, way_for};
 use crate::account::{Point, called, calls, can_approve, can_reach, choices, pays, way};
 use crate::back::Spot;
+use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
 use crate::event::GuardedKept;
@@ -18,12 +19,14 @@ use crate::key::LocalId;
 /// Marks the values of `paysFor` among those that a visit keeps. No variable begins so. A visit can't have a field for
 /// them, because it is part of a released fact.
 const ITEM: &str = "paid for ";
+/// Likewise for the values that they had when a cashier was done, if one of them is new.
+const CORRECTED: &str = "paid as ";
 
 /// An element, and the run for an item that it is in.
 type Site = (ElementIndex, Option<LocalId>);
 
 /// What was paid at one visit, or is being paid.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Payment {
     nodes: Vec<String>,
     /// The key of the process in which it was made.
@@ -44,22 +47,39 @@ struct Payment {
 
 /// A step begins. Keeps what it pays for.
 pub(crate) fn keep_item(ctx: &mut Ctx<'_>, branch: LocalId, step: ElementIndex) {
-    let names = &ctx.element(step).extras().pays_for;
-    if !names.is_empty() {
-        let entry = |it: &String| Some((format!("{ITEM}{it}").into(), value(ctx, branch, it)?));
-        let variables = names.iter().filter_map(entry).collect();
+    if !ctx.element(step).extras().pays_for.is_empty() {
+        let variables = marked_item(ctx, branch, step, ITEM);
         ctx.emit(GuardedKept { branch, variables });
     }
 }
 
-/// True for the name of such a value.
-pub(crate) fn is_of_item(name: &str) -> bool {
-    name.starts_with(ITEM)
+/// A task is done. If it has another item by now, its person may have paid either, so both count.
+pub(crate) fn keep_corrected_item(ctx: &mut Ctx<'_>, branch: LocalId, task: ElementIndex) {
+    let Some(visit) = ctx.state().branch(branch).path.last() else { return };
+    let is_new = |name: &String| {
+        value(ctx, branch, name)
+            .is_some_and(|now| kept_item(visit, ITEM).all(|it| it != (name, &now)))
+    };
+    if ctx.element(task).extras().pays_for.iter().any(is_new) {
+        let mut variables = visit.guarded.as_deref().cloned().unwrap_or_default();
+        variables.extend(marked_item(ctx, branch, task, CORRECTED));
+        ctx.emit(GuardedKept { branch, variables });
+    }
 }
 
-fn kept_item(visit: &Visit) -> impl Iterator<Item = (&str, &Value)> {
+fn marked_item(ctx: &Ctx<'_>, branch: LocalId, step: ElementIndex, mark: &str) -> Variables {
+    let entry = |it: &String| Some((format!("{mark}{it}").into(), value(ctx, branch, it)?));
+    ctx.element(step).extras().pays_for.iter().filter_map(entry).collect()
+}
+
+/// True for the name of such a value.
+pub(crate) fn is_of_item(name: &str) -> bool {
+    name.starts_with(ITEM) || name.starts_with(CORRECTED)
+}
+
+fn kept_item<'v>(visit: &'v Visit, mark: &'v str) -> impl Iterator<Item = (&'v str, &'v Value)> {
     let all = visit.guarded.iter().flat_map(|it| it.iter());
-    all.filter_map(|(name, value)| Some((name.strip_prefix(ITEM)?, value)))
+    all.filter_map(move |(name, value)| Some((name.strip_prefix(mark)?, value)))
 }
 
 /// False if a step has changed nothing that `paysFor` names.
@@ -71,7 +91,7 @@ pub(crate) fn may_have_other_item(ctx: &Ctx<'_>, before: &Instance) -> bool {
 /// What `paysFor` names at the open step of a branch, if it has changed since that began, and when. The step would pay for
 /// something else than the flow has brought there.
 pub(super) fn changed_item<'c>(ctx: &'c Ctx<'_>, branch: LocalId) -> Option<(&'c str, u64)> {
-    let mut item = kept_item(ctx.state().branch(branch).path.last()?);
+    let mut item = kept_item(ctx.state().branch(branch).path.last()?, ITEM);
     let (name, _) = item.find(|it| value(ctx, branch, it.0).as_ref() != Some(it.1))?;
     Some((name, ctx.state().changed_at(variable_of(name))))
 }
@@ -220,9 +240,12 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
     let is_own =
         |it: &Spot| Some(it.branch) == to && it.index + 1 == state.branch(it.branch).path.len();
     let found = way.into_iter().flat_map(|spot| {
-        let mut made = if is_own(&spot) { of_ended_calls(ctx, spot) } else { made_at(ctx, spot) };
+        let made = if is_own(&spot) { of_ended_calls(ctx, spot) } else { made_at(ctx, spot) };
+        let mut made =
+            Vec::from_iter(made.into_iter().flat_map(|it| for_each_item(it, spot.visit(state))));
         for it in &mut made {
-            let item = way::outwards(state, spot).flat_map(|it| kept_item(it.visit(state)));
+            let around = way::outwards(state, spot).skip(1);
+            let item = around.flat_map(|it| kept_item(it.visit(state), ITEM));
             it.item.extend(item.map(|it| (it.0.to_owned(), it.1.clone())));
             it.is_behind_round |= has_come_round(ctx, spot, &newest)
                 || to.is_some_and(|to| has_overtaken(ctx, spot, to));
@@ -236,6 +259,16 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
         made
     });
     found.collect()
+}
+
+/// A payment with the item of its visit, and once more if a cashier has corrected that.
+fn for_each_item(payment: Payment, visit: &Visit) -> impl Iterator<Item = Payment> {
+    let with = |mark, mut payment: Payment| {
+        payment.item.extend(kept_item(visit, mark).map(|it| (it.0.to_owned(), it.1.clone())));
+        payment
+    };
+    let corrected = kept_item(visit, CORRECTED).next().map(|_| with(CORRECTED, payment.clone()));
+    [with(ITEM, payment)].into_iter().chain(corrected)
 }
 
 /// True for a boundary event of a step or of an activity around it, and for an event sub-process that replaces its flow.
