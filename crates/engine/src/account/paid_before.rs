@@ -6,9 +6,9 @@ mod released;
 pub(crate) mod rounds;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex};
+use expr::Value;
 
 use super::recount::Retry;
 use super::{
@@ -92,13 +92,16 @@ pub(super) fn before_end(ctx: &Ctx<'_>, end: ElementIndex) -> Option<Entry> {
     let last = of_work.chain(of_tasks).filter(|it| !it.1.is_empty()).max_by_key(|it| it.0);
     let (read_at, nodes, is_dropped, answered) = last?;
     let is_dropped = is_dropped || left.iter().any(|it| nodes.contains(it));
-    // What the payment itself has answered is what it has paid.
-    let is_answer = |name: &Arc<str>| match state.writer_of(name) {
+    // What the payment itself has answered is what it has paid. But a worker who replaces a number may have paid either.
+    let is_answer = |it: &rests::Changed| match state.writer_of(&it.name) {
         Some(writer) => writer.vote == read_at && answered.is_none(),
-        None => answered.is_some_and(|it| it.contains(name)),
+        None => {
+            answered.is_some_and(|all| all.contains(&it.name))
+                && !matches!(it.old(), Some(Value::Number(_)))
+        }
     };
     let changed = rests::changed(state, Instance::ROOT_BRANCH, read_at, 0);
-    let changed = changed.iter().filter(|it| !is_answer(&it.name));
+    let changed = changed.iter().filter(|it| !is_answer(it));
     // The flow may have jumped over the payment, or kept its branch, after the approval for it was undone.
     let has_lost_guard = |name: &str| {
         state.decisions().iter().any(|it| {

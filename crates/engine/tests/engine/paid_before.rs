@@ -311,3 +311,17 @@ fn a_migration_is_refused_if_the_new_version_may_pay_the_same_again() {
         }
     }
 }
+
+#[test]
+fn a_request_does_not_end_with_another_amount_than_its_payment_was_given() {
+    let process = format!("{CFO},receipt -> pay\n{JOB} -> e\nend e");
+    for (answer, wanted) in [
+        ("$amount=900; complete a user=cfo", OTHER_AMOUNT),
+        ("$receipt=7; complete a user=cfo", "completed e"),
+        ("$amount=100", "completed e"),
+    ] {
+        let mut family = approved(&process, IDLE);
+        family.caller(&format!("activate pay; complete-job pay {answer}"));
+        says(&family.state(), wanted);
+    }
+}
