@@ -15,11 +15,17 @@ use crate::instance::Visit;
 use crate::key::LocalId;
 use crate::model;
 
-/// True if nothing behind a step computes a variable again, so that its result belongs to no earlier stage.
-pub(super) fn is_last_maker(ctx: &Ctx<'_>, step: ElementIndex, name: &str) -> bool {
-    let ahead = way::straight_on(ctx.model.definition(), Point::Out(step));
-    let mut others = ahead.into_iter().map(Point::element).filter(|it| *it != step);
-    !others.any(|it| calls::computes(ctx, ctx.model, it, name))
+/// True if nothing computes a variable again between a step and the visits that the kept branches had made by a
+/// revision, so that its result is meant for those.
+pub(super) fn is_last_maker(ctx: &Ctx<'_>, step: Spot, name: &str, until: u64) -> bool {
+    let (own, kept) = (step.visit(ctx.state()).element, behind(ctx, step));
+    let ahead = |from| way::straight_on(ctx.model.definition(), from);
+    let is_between = |other| {
+        let behind = ahead(Point::In(other));
+        kept.iter().any(|it| it.gave <= until && behind.contains(&Point::In(it.element)))
+    };
+    let mut others = ahead(Point::Out(own)).into_iter().map(Point::element).filter(|it| *it != own);
+    !others.any(|it| calls::computes(ctx, ctx.model, it, name) && is_between(it))
 }
 
 /// The visits in the branches that a return has kept, if a step before their fork was done again. The flow may still

@@ -381,8 +381,7 @@ impl<'c, 'a> Recount<'c, 'a> {
                 && !kept_branches::behind(ctx, **it).is_empty()
         };
         let step = self.standing.iter().rfind(makes).filter(|it| {
-            !ctx.model.builds_on(name)
-                && kept_branches::is_last_maker(ctx, it.visit(state).element, name)
+            !ctx.model.builds_on(name) && kept_branches::is_last_maker(ctx, **it, name, u64::MAX)
         })?;
         Some(self.history.value_at(name, self.end_of(*step)))
     }

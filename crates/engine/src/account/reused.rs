@@ -43,7 +43,7 @@ pub(crate) fn earlier_values(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> Vari
             let at = spot.visit(state).element;
             calls::computes(ctx, ctx.model, at, name)
                 && kept_branches::were_there_at(ctx, spot, since)
-                && kept_branches::is_last_maker(ctx, at, name)
+                && kept_branches::is_last_maker(ctx, spot, name, since)
         };
         let mut visits = spots().map(|it| it.visit(state));
         visits.any(|it| has_written(it) && is_for_next_stage(ctx, it.element, name))

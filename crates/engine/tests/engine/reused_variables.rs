@@ -1,6 +1,7 @@
 //! A variable that the file uses for two stages has its earlier value when the first is looked at again.
 
 use crate::computed_values::computes;
+use crate::guarded_results::script;
 use crate::one_account::Family;
 use crate::one_item::holders;
 
@@ -131,5 +132,32 @@ fn a_step_before_kept_branches_is_no_later_stage() {
         family
             .caller("complete d user=ines $amount=9000; complete a user=ann; complete b user=bob");
         assert_eq!(holders(&family), ["cfo"], "{scripts}");
+    }
+}
+
+#[test]
+fn a_kept_branch_gets_the_new_limit_of_its_stage() {
+    let first = script("k", "limit", "if amount > 500 then 10 else 1000", "f");
+    let second = format!(
+        "{}\nxor y -> h [= cost > limit], n default\nuser h who=ceo +guarded=cost -> n",
+        script("l", "limit", "5000", "y")
+    );
+    let [inside, behind] =
+        ["xor m -> l\nxor n -> j\nand j -> pay", "xor m -> j\nand j -> l\nxor n -> pay"];
+    for (rest, amount, asks) in [(inside, 900, true), (behind, 900, true), (behind, 200, false)] {
+        let process = format!(
+            "start s -> d\nuser d who.initiator=true -> k\n{first}\nand f -> b, w
+            user b who=bob back.outOfParallel=true -> j\njob w -> x\nxor x -> g [= cost > limit], m default
+            user g who=cfo +guarded=amount,cost -> m\n{second}\n{rest}\njob pay pays=true -> e\nend e"
+        );
+        let mut family = Family::start(&process, NOBODY);
+        family.caller("complete d user=ines $cost=50; complete-job w");
+        family.caller("return b user=bob to=d siblings=keep");
+        family.caller(&format!("complete d user=ines $amount={amount}; complete b user=bob"));
+        assert_eq!(family.state() != "pay", asks, "{rest}");
+        if asks {
+            family.caller("complete g user=cfo");
+            assert_eq!(family.state(), "pay", "{rest}");
+        }
     }
 }
