@@ -521,11 +521,16 @@ impl<'w, 'a> Walk<'w, 'a> {
         }
         let guards_between =
             cause.is_by_file && (left_out.feeds_guard || cause.through.iter().any(guards));
-        // A worker may have made a guarded result of anything. Before a payment, all that is guarded counts.
-        let guards_answer = cause.through.iter().any(guards) && left_out.asks_before_payment(ctx);
+        // A worker may have made its answer of anything that is guarded. What it only may have set counts for a guard
+        // before a payment.
+        let is_guarded = cause.through.iter().any(guards);
+        let needs_answer = match cause.through.iter().any(|it| unknown::was_answered(ctx, it)) {
+            true => is_guarded || left_out.spares_approver(ctx),
+            false => is_guarded && left_out.asks_before_payment(ctx),
+        };
         for (name, is_by_submit) in cause.sources {
             if guards_between
-                || (guards_answer && choices::is_guarded(ctx, &name))
+                || (needs_answer && choices::is_guarded(ctx, &name))
                 || left_out.is_concerned(ctx, &name, is_known.then_some(is_by_submit))
             {
                 self.found.entry(cause.first).or_default().insert(name);

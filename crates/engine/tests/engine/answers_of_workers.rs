@@ -305,3 +305,48 @@ fn what_a_clerk_enters_for_a_failed_worker_is_for_the_values_of_that_time() {
         assert_eq!(family.state(), wanted);
     }
 }
+
+/// What the guard `m` brings about with a change behind the check `k`, which has answered `eur`.
+fn is_refused_behind_check(between: &str, last: &str, sent: &str) -> bool {
+    let text = format!(
+        "start s -> k\njob k -> x\n{between}\nuser m who=max +guarded=amount -> z\n{last}\nend e"
+    );
+    let mut family = Family::start(&text, IDLE);
+    family.caller("complete-job k $eur=90");
+    family.caller(&format!("complete m user=max {sent}")).contains("FIELD_NOT_ALLOWED")
+}
+
+#[test]
+fn an_answer_for_an_old_amount_spares_no_approver_of_a_payment_nor_its_own_guard() {
+    let (pays, ends) = ("job z pays=true -> e", "task z -> e");
+    for (read, task, last, is_refused) in [
+        ("eur", "who=cfo", pays, true),
+        ("eur", "who=cfo +guarded=eur", ends, true),
+        ("eur", "who=cfo", ends, false),
+        ("eur", "assignee=clerk", pays, false),
+        ("never", "who=cfo", pays, false),
+    ] {
+        let between = format!(
+            "xor x -> g [= {read} != null and {read} > 1000], m default\nuser g {task} -> m"
+        );
+        assert_eq!(
+            is_refused_behind_check(&between, last, "$amount=9000"),
+            is_refused,
+            "{between}"
+        );
+        assert!(!is_refused_behind_check(&between, last, "$note=1"));
+    }
+    let skipped = "user x who=cfo +autoSkip==eur<1000 -> m";
+    assert!(is_refused_behind_check(skipped, pays, "$amount=9000"));
+}
+
+#[test]
+fn a_worker_that_looks_up_an_approver_who_guards_nothing_keeps_no_value_from_changing() {
+    let text =
+        "start s -> k\njob k -> g\nuser g who==head -> m\nuser m who=max +guarded=amount -> pay
+        job pay pays=true -> e\nend e";
+    let mut family = Family::start(text, IDLE);
+    family.caller("complete-job k $head=lea; complete g user=lea $amount=90");
+    family.caller("complete m user=max $amount=80");
+    assert_eq!(family.state(), "pay");
+}

@@ -5,7 +5,10 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Expression, FlowIndex, Text, Throw, Trigger};
 
-use super::{all, asks_before_payment, choice_of, concerns, is_guarded, is_guarded_here_or_above};
+use super::{
+    all, approves_payment, asks_before_payment, choice_of, concerns, is_guarded,
+    is_guarded_here_or_above,
+};
 use crate::account::interrupted::{self, left_behind};
 use crate::account::{Point, calls, can_approve, can_reach, goes_out, has_effect, refusals, way};
 use crate::back::rules_of;
@@ -157,6 +160,17 @@ impl LeftOut {
 
     pub(in crate::account) fn asks_before_payment(&self, ctx: &Ctx<'_>) -> bool {
         self.chosen(ctx).into_iter().any(|it| asks_before_payment(ctx, it))
+    }
+
+    /// True if an approver before a payment is among them at whose node nobody was asked.
+    pub(in crate::account) fn spares_approver(&self, ctx: &Ctx<'_>) -> bool {
+        let has_asked =
+            |it: &Visit| it.left == 0 || !it.decided.is_empty() || !it.called.is_empty();
+        let visits = ctx.state().visits_that_stand();
+        self.chosen(ctx).into_iter().any(|node| {
+            approves_payment(ctx, node)
+                && !visits.iter().any(|it| it.1.element == node && has_asked(it.1))
+        })
     }
 
     /// Those on the other way, and those whom a result of either way may choose. A worker on the other way may set any

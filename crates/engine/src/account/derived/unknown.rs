@@ -258,12 +258,7 @@ impl Walk<'_, '_> {
                 let Trigger::Condition { condition, .. } = trigger else { continue };
                 let is_made = |name: &&Arc<str>| {
                     self.values.cause([name]).is_some_and(|it| it.is_by_file)
-                        || ctx
-                            .state()
-                            .effects()
-                            .records()
-                            .values()
-                            .any(|it| it.answered.contains(*name))
+                        || was_answered(ctx, name)
                 };
                 let read = ctx.model.read_by(condition).filter(is_made);
                 let Some(cause) = self.values.cause(read) else { continue };
@@ -313,6 +308,11 @@ impl Walk<'_, '_> {
             self.judge(step, Some(cause.unknown()), &left_out);
         }
     }
+}
+
+/// True if a job or a call has answered with a variable.
+pub(super) fn was_answered(ctx: &Ctx<'_>, name: &str) -> bool {
+    ctx.state().effects().records().values().any(|it| it.answered.contains(name))
 }
 
 /// True if a variable got its first value only after one of its guards had opened, and the flow has gone past another behind
