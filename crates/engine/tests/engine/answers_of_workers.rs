@@ -350,3 +350,18 @@ fn a_worker_that_looks_up_an_approver_who_guards_nothing_keeps_no_value_from_cha
     family.caller("complete m user=max $amount=80");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn an_answer_spares_no_guard_of_a_value_that_is_first_entered_behind_it() {
+    let behind = "xor x -> g [= eur > 1000], b default\nuser g who=cfo +guarded=freight -> b\nuser b who=bob -> m";
+    let before = "user x who=bob -> y\nxor y -> g [= eur > 1000], m default\nuser g who=cfo +guarded=freight -> m";
+    for (between, task, is_refused) in [(behind, "b", true), (before, "x", false)] {
+        let text = format!(
+            "start s -> k\njob k -> x\n{between}\nuser m who=max +guarded=freight -> e\nend e"
+        );
+        let mut family = Family::start(&text, IDLE);
+        family.caller("complete-job k $eur=90");
+        let told = family.caller(&format!("complete {task} user=bob $freight=9000"));
+        assert_eq!(told.contains("FIELD_NOT_ALLOWED"), is_refused, "{told}");
+    }
+}

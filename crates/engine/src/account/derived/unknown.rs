@@ -15,7 +15,7 @@ use super::stale::{Made, Stale, Values};
 use super::{Step, Walk, began_at, opened_after};
 use crate::account::choices::{self, LeftOut};
 use crate::account::{Point, calls, can_reach, refusals, rests};
-use crate::back::rules_of;
+use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
@@ -315,16 +315,19 @@ pub(super) fn was_answered(ctx: &Ctx<'_>, name: &str) -> bool {
     ctx.state().effects().records().values().any(|it| it.answered.contains(name))
 }
 
-/// True if a variable got its first value only after one of its guards had opened, and the flow has gone past another behind
-/// a worker. The worker has then answered for a request that lacked it.
+/// True if the flow has gone past a guard behind a worker, and a variable got its first value too late: behind that
+/// guard, or after another had opened. The worker has then answered for a request that lacked it.
 fn was_awaited(ctx: &Ctx<'_>, worker: &Visit, name: &str) -> bool {
+    let (state, entered) = (ctx.state(), ctx.state().changed_at(name));
     let behind = |from| can_reach(ctx.model.definition(), [Point::Out(from)], Some(worker.element));
-    let is_passed = |task: ElementIndex| {
+    let is_passed = |task: ElementIndex, by: u64| {
         let ahead = behind(task);
-        ctx.state().visits_that_stand().into_iter().any(|(_, it)| {
-            it.gave > worker.gave
-                && ahead.contains(&Point::In(it.element))
-                && !behind(it.element).contains(&Point::In(task))
+        state.way().into_iter().map(|(branch, index)| Spot { branch, index }).any(|spot| {
+            let visit = spot.visit(state);
+            visit.gave > worker.gave
+                && ahead.contains(&Point::In(visit.element))
+                && began_at(state, spot) < by
+                && !behind(visit.element).contains(&Point::In(task))
         })
     };
     let guards = Vec::from_iter(choices::all(ctx).filter(|task| {
@@ -332,13 +335,13 @@ fn was_awaited(ctx: &Ctx<'_>, worker: &Visit, name: &str) -> bool {
         rules.guarded.iter().any(|it| it == name)
             || (rests::may_guard_all(rules, name) && rests::is_field_of_start(ctx.model, name))
     }));
-    let opening = |task: &ElementIndex| ctx.state().account().opening(*task);
-    guards.iter().filter_map(opening).any(|it| it.at < ctx.state().changed_at(name))
-        && guards.iter().any(|task| {
-            ctx.state().visits(*task) == 0
-                && behind(worker.element).contains(&Point::In(*task))
-                && is_passed(*task)
-        })
+    let mut openings = guards.iter().filter_map(|it| state.account().opening(*it));
+    let by = if openings.any(|it| it.at < entered) { u64::MAX } else { entered };
+    guards.iter().any(|task| {
+        state.visits(*task) == 0
+            && behind(worker.element).contains(&Point::In(*task))
+            && is_passed(*task, by)
+    })
 }
 
 fn triggers(event: &Element) -> &[Trigger] {
