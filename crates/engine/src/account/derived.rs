@@ -170,6 +170,8 @@ struct Walk<'w, 'a> {
     instalments: Vec<ElementIndex>,
     /// The variables that a step has set without reading any.
     constants: BTreeSet<Arc<str>>,
+    /// The stale answers of workers in earlier visits of each call. They count once the last has not given them again.
+    left_by_calls: BTreeMap<ElementIndex, Vec<Made>>,
     /// The cause of the first choice that may come out differently.
     turned: Option<Stale>,
     /// That of the first step whose results are unknown.
@@ -216,6 +218,7 @@ impl<'w, 'a> Walk<'w, 'a> {
             makers,
             instalments: rounds::instalments(ctx),
             constants,
+            left_by_calls: BTreeMap::new(),
             turned,
             lost,
             refused,

@@ -365,3 +365,25 @@ fn an_answer_spares_no_guard_of_a_value_that_is_first_entered_behind_it() {
         assert_eq!(told.contains("FIELD_NOT_ALLOWED"), is_refused, "{told}");
     }
 }
+
+#[test]
+fn an_answer_of_an_earlier_call_spares_no_guard_unless_it_is_given_again() {
+    let caller = format!(
+        "start s -> c\nCALL\nflow c -> b\nuser b who=bob -> z\nxor z -> f [= decision = \"reject\"], x default
+        user f assignee=ines -> c\nxor x -> pay [= risk = \"low\"], g default\n{REST}"
+    );
+    let called = "start s -> y\nxor y -> k [= amount < 1000], e default\njob k -> e\nend e";
+    for (amount, wanted) in [(9000, "amount has changed since c"), (900, "pay")] {
+        let mut family = Family::start(&caller, called);
+        family.members[0].may_stop = amount == 9000;
+        family.child("complete-job k $risk=low");
+        family.caller(&format!(
+            "complete b user=bob decision=reject; complete f user=ines $amount={amount}"
+        ));
+        if amount == 900 {
+            family.child("complete-job k $risk=low");
+        }
+        family.caller("complete b user=bob");
+        says(&family.state(), wanted);
+    }
+}

@@ -283,7 +283,12 @@ impl Walk<'_, '_> {
             self.turned.get_or_insert(turned);
         }
         self.judge(step, refused.map(|it| it.unknown()), &LeftOut::refusal());
+        let mut left = self.left_by_calls.remove(&element).unwrap_or_default();
+        left.retain(|it| !has_made(ctx, child, &it.0) && !has_answered(ctx, child, &it.0));
         if has_later_visit(ctx, step.visit) {
+            let answers = made.iter().filter(|it| has_answered(ctx, child, &it.0));
+            left.extend(answers.cloned());
+            self.left_by_calls.insert(element, std::mem::take(&mut left));
             outcome.clear();
             made.retain(|(name, it)| {
                 !OUTCOME_VARIABLES.contains(&&**name)
@@ -292,6 +297,7 @@ impl Walk<'_, '_> {
                         .is_none_or(|it| it.is_by_file && still_matters(ctx, element, name))
             });
         }
+        made.extend(left);
         values.set(made.iter().chain(&outcome).cloned());
         made.retain(|_| call.all_out || call.own.all_out || ctx.results_stay_local(element));
         made.extend(outcome);
@@ -361,6 +367,18 @@ fn has_made(ctx: &Ctx<'_>, instance: Key, name: &str) -> bool {
         };
         (!there.model.builds_on(name) || recount::is_of_file(there, name))
             && visits.any(|it| it.left > 0 && makes(it))
+    };
+    called::inside(ctx, instance, read) == Some(true)
+}
+
+/// True if a worker has answered with a variable in an instance, or in one that it has called.
+fn has_answered(ctx: &Ctx<'_>, instance: Key, name: &str) -> bool {
+    let read = |there: &Ctx<'_>| {
+        there.state().effects().records().values().any(|it| match &it.work {
+            Doer::Job(..) => it.answered.contains(name),
+            Doer::Call(_, children) => children.iter().any(|it| has_answered(there, *it, name)),
+            Doer::Instance => false,
+        })
     };
     called::inside(ctx, instance, read) == Some(true)
 }
