@@ -367,6 +367,27 @@ fn an_answer_spares_no_guard_of_a_value_that_is_first_entered_behind_it() {
 }
 
 #[test]
+fn a_worker_that_sends_the_request_back_does_not_answer_for_another() {
+    let check = "k\njob k -> l\nboundary t on=k error=DOWN -> l\njob l -> b";
+    let text = format!(
+        "start s -> {check}\nuser b who=bob -> x\nxor x -> pay [= risk = \"low\"], g default\n{REST}"
+    );
+    let (down, all) = ("error k code=DOWN", "$risk=low $amount=9000");
+    for (first, second, wanted) in [
+        (down, all, STOPS),
+        (down, "$risk=low", "pay"),
+        (&format!("complete-job k {all}"), all, "pay"),
+    ] {
+        let mut family = Family::start(&text, IDLE);
+        family.members[0].may_stop = wanted == STOPS;
+        family.caller("complete-job k $risk=low; complete-job l; return b user=bob to=initiator");
+        family.caller(&format!("complete s user=ines $amount=9000; {first}"));
+        family.caller(&format!("complete-job l {second}; complete b user=bob"));
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
 fn an_answer_of_an_earlier_call_spares_no_guard_unless_it_is_given_again() {
     let caller = format!(
         "start s -> c\nCALL\nflow c -> b\nuser b who=bob -> z\nxor z -> f [= decision = \"reject\"], x default

@@ -35,7 +35,7 @@ fn is_answer(ctx: &Ctx<'_>, visit: VisitId, name: &str) -> bool {
     let is_so_inside = |there: &Ctx<'_>| {
         let writes = there.state().account().given().get(name).into_iter().flatten();
         let mut givers = writes
-            .filter_map(|it| it.by.filter(|by| it.is_new || !is_echo(there, by.0, name, None)));
+            .filter_map(|it| it.by.filter(|by| it.is_new || !is_echo(there, *by, name, None)));
         givers.next_back().is_some_and(|it| is_answer(there, it, name))
     };
     match ctx.state().effects().get(visit).map(|it| &it.work) {
@@ -47,10 +47,10 @@ fn is_answer(ctx: &Ctx<'_>, visit: VisitId, name: &str) -> bool {
     }
 }
 
-/// True if a client may only have sent back what it had read: no form asks for the variable, and the task does not
-/// stand in for the step that had given it.
-fn is_echo(ctx: &Ctx<'_>, task: ElementIndex, name: &str, giver: Option<ElementIndex>) -> bool {
-    let definition = ctx.model.definition();
+/// True if a client may only have sent back what it had read, and its task does not stand in for the step that had
+/// given the variable. That is so if no form asks a person for it, or if another worker has sent guarded values too.
+fn is_echo(ctx: &Ctx<'_>, visit: VisitId, name: &str, giver: Option<ElementIndex>) -> bool {
+    let (definition, task) = (ctx.model.definition(), visit.0);
     let is_optional =
         |start| start != task && can_approve(definition, Point::In(start), Some(task));
     // A call tells of its failure by a value, for which lines can choose a task.
@@ -62,9 +62,14 @@ fn is_echo(ctx: &Ctx<'_>, task: ElementIndex, name: &str, giver: Option<ElementI
             })
     };
     let is_task = matches!(ctx.element(task).kind, ElementKind::UserTask(_));
-    (is_task || definition.start == Some(task))
-        && !is_offered(ctx, name)
-        && !(definition.start.is_some_and(is_optional) && giver.is_none_or(replaces))
+    let may_repeat = match ctx.state().effects().get(visit).filter(|it| is_job(it)) {
+        Some(job) => {
+            giver.is_some_and(|it| it != task)
+                && job.answered.iter().any(|it| **it != *name && choices::is_guarded(ctx, it))
+        }
+        None => (is_task || definition.start == Some(task)) && !is_offered(ctx, name),
+    };
+    may_repeat && !(definition.start.is_some_and(is_optional) && giver.is_none_or(replaces))
 }
 
 /// True if a step makes a variable of other values. The mappings of a job or a wait hand on its answer.
@@ -121,7 +126,7 @@ impl<'c> Recount<'c, '_> {
             let mut left_by = None;
             for &Given { at, by, is_new } in writes {
                 match by {
-                    Some(by) if !is_new && is_echo(ctx, by.0, name, left_by) => {}
+                    Some(by) if !is_new && is_echo(ctx, by, name, left_by) => {}
                     Some(by) if is_undone(by, at) && is_answer(ctx, by, name) => {
                         left_by = (is_new || left_by.is_some()).then_some(by.0);
                         found.extend(left_by.map(|by| (at, 5, Moment::IsLeft(name, by))));
