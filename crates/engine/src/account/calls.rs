@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
 
+use super::copies::would_outdate_as_item;
 use super::words::{EVERY, is_approval};
 use super::{Entry, Point, called, can_approve, handed_in, refusals, rests, waivers, way};
 use crate::back::{self, rules_of};
@@ -343,6 +344,7 @@ fn outdates_caller(
         };
         rests::outdated(caller, Some(call.branch)).iter().any(counts)
             || copies.keys().any(|it| unasked::sets_off_guard(caller, call, it))
+            || copies.keys().any(|it| would_outdate_as_item(caller, call.branch, it))
             || rests::outdated_in_replaced_flow(caller).iter().any(counts)
             || waivers::outdated(caller, Some(call.branch)).iter().any(counts)
             || above.iter().any(is_copy)

@@ -98,6 +98,16 @@ fn would_outdate(ctx: &Ctx<'_>, work: LocalId, own: Local<'_>, others: &[Local<'
         || calls::changed_against_callers(&then, Instance::ROOT_BRANCH).iter().any(is_of_copy)
 }
 
+/// The same for a variable that an open call has changed, if that is the item of a run, at the call or around it.
+pub(super) fn would_outdate_as_item(ctx: &Ctx<'_>, call: LocalId, name: &str) -> bool {
+    let state = ctx.state();
+    let own = Spot { branch: call, index: state.branch(call).path.len() - 1 };
+    let levels = Vec::from_iter([(own, call)].into_iter().chain(levels(ctx, call)));
+    let has_it = |it: &(Spot, LocalId)| with_items_of_runs(ctx, it.0, &[name.to_owned()]).is_some();
+    let run = levels.iter().position(has_it);
+    run.is_some_and(|at| would_outdate(ctx, call, (&levels[at..], name), &[]))
+}
+
 /// Writes a copy to its sources in `then`, and returns all names that it has on the way.
 fn map_back(ctx: &Ctx<'_>, then: &mut Ctx<'_>, (levels, name): Local<'_>) -> Vec<String> {
     let state = ctx.state();

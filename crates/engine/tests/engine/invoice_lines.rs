@@ -128,3 +128,27 @@ fn a_reject_returns_out_of_a_call_in_a_fork_if_its_task_may_leave_one() {
         says(&family.state(), nodes);
     }
 }
+
+const THRESHOLD: &str = "start s -> x\nxor x -> g [= sum(items) > 1000], p default\nuser g who=cfo +guarded=items -> p\nend e";
+
+#[test]
+fn a_call_pays_no_item_for_which_its_caller_would_have_asked_a_guard() {
+    let repeated = format!(
+        "<callActivity id=\"p\"><extensionElements><zeebe:calledElement processId=\"child\"/>\
+        </extensionElements>{}</callActivity>\nflow p -> e",
+        runs(true)
+    );
+    let inside =
+        format!("sub p -> e {{\n{}\nstart ps -> c\nCALL\nflow c -> pe\nend pe\n}}", runs(true));
+    let called = "start s -> b\nuser b who=bob -> pay\njob pay pays=true -> e\nend e";
+    let call = "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\"/>\
+        </extensionElements></callActivity>";
+    for work in [repeated, inside.replace("CALL", call)] {
+        for (item, wanted) in [(9000, "b"), (9, "pay")] {
+            let mut family = Family::of(&format!("{THRESHOLD}\n{work}"), called);
+            family.caller("start by=ines $items=[1,2]");
+            family.child(&format!("complete b user=bob $it={item}"));
+            assert_eq!(family.members[1].nodes(), [wanted], "{work}");
+        }
+    }
+}
