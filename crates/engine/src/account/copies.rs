@@ -225,10 +225,22 @@ pub(super) fn parted_sources(
     let locals = ctx.model.around(element).flat_map(|it| model::locals(ctx.element(it)));
     let locals = Vec::from_iter(locals);
     let seen = ctx.state().variables_seen(branch).into_keys().filter(|name| {
+        let is_wanted =
+            |it: &str| ctx.model.made_of(it).intersection(wanted).any(|it| !locals.contains(&it));
         ctx.model.around(element).any(|at| is_parted(name, at))
-            && ctx.model.made_of(name).intersection(wanted).any(|it| !locals.contains(&it))
+            && with_lists_behind(ctx, branch, name).iter().any(|it| is_wanted(it))
     });
     seen.map(|it| it.to_string()).collect()
+}
+
+/// A variable and, if it is a list, the lists that the file has made it of. It may have their items.
+pub(super) fn with_lists_behind(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Arc<str>> {
+    let is_list = |it: &str| matches!(ctx.state().variable(branch, it), Some(Value::List(_)));
+    if !is_list(name) {
+        return vec![name.into()];
+    }
+    let seen = ctx.state().variables_seen(branch).into_keys();
+    seen.filter(|it| is_list(it) && ctx.model.made_of(it).contains(name)).collect()
 }
 
 /// True if a script or a table in a sub-process sets a variable.

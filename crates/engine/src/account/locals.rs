@@ -8,7 +8,7 @@ use expr::Value;
 
 use super::words::is_approval;
 use super::{
-    Entry, Point, calls, can_reach, choices, derived, elsewhere, rests, rules, waivers, way,
+    Entry, Point, calls, can_reach, choices, copies, derived, elsewhere, rests, rules, waivers, way,
 };
 use crate::approval::verdict;
 use crate::back::{Spot, rules_of};
@@ -498,7 +498,8 @@ fn is_guarded_outside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, nam
         approved.contains(it)
             || (is_unguarded && (choices::is_guarded(ctx, it) || feeds_one_outside(it)))
     };
-    ctx.state().variables_seen(branch).keys().any(|it| is_source(it) && is_guarded(it))
+    let sources = ctx.state().variables_seen(branch).into_keys().filter(|it| is_source(it));
+    sources.flat_map(|it| copies::with_lists_behind(ctx, branch, &it)).any(|it| is_guarded(&it))
 }
 
 /// An approval in a sub-process that has ended, if a local variable which the file does not draw has hidden the

@@ -152,3 +152,19 @@ fn a_call_pays_no_item_for_which_its_caller_would_have_asked_a_guard() {
         }
     }
 }
+
+#[test]
+fn an_item_of_a_filtered_list_is_guarded_like_that_of_its_source() {
+    let process = format!(
+        "{THRESHOLD}\n{}\nsub q -> e {{\n{}\nstart qs -> b\nuser b who=bob -> pay\njob pay pays=true -> qe\nend qe\n}}",
+        script("p", "due", "items[item != 0]", "q"),
+        runs(true).replace("items", "due")
+    );
+    for start in ["$items=[1,2]", "$items=[1000,2]; complete g user=cfo"] {
+        let mut family = Family::of(&process, IDLE);
+        family.caller(&format!("start by=ines {start}"));
+        says(&family.caller("complete b user=bob $it=9000"), "FIELD_NOT_ALLOWED");
+        family.caller("complete b user=bob");
+        assert!(family.members[0].open("pay").is_some());
+    }
+}
