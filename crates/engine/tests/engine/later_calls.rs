@@ -386,3 +386,24 @@ fn a_call_that_an_incident_repeats_keeps_its_steps_and_added_approvers() {
         assert!(family.child("complete b user=bob").starts_with('!'), "{adds}");
     }
 }
+
+#[test]
+fn a_local_flag_of_an_earlier_round_spares_no_guard() {
+    let caller = format!(
+        "start s -> p\nsub p -> e {{\n<extensionElements><zeebe:ioMapping>\
+        <zeebe:input source=\"=false\" target=\"done\"/></zeebe:ioMapping></extensionElements>
+        start ps -> c\nCALL\nflow c -> b\nuser b who=bob -> z\nxor z -> f [= decision = \"reject\"], pe default
+        user f assignee=ines -> t\n{FLAG} -> c\nend pe\n}}\nend e"
+    );
+    let called = format!("start s -> x\nxor x -> e [= done], g default\n{GUARD} -> e\nend e");
+    for (amount, is_stopped) in [(9000, true), (100, false)] {
+        let mut family = Family::start(&caller, &called);
+        family.members[0].may_stop = is_stopped;
+        family.child("complete g user=cfo");
+        family.caller(&format!(
+            "complete b user=bob decision=reject; complete f user=ines $amount={amount}"
+        ));
+        let mut stops = family.members[2].instance.incidents().values();
+        assert_eq!(stops.any(|it| it.message.contains(SPARED)), is_stopped);
+    }
+}

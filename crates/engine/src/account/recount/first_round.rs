@@ -97,10 +97,9 @@ impl Rounds<'_, '_> {
         let mut values = self.first_results(first_call);
         values.retain(|name, _| !kept.contains(&**name));
         let changes = ctx.state().account().changes_at(self.entered_at(at).min(first_call));
-        let changes = changes.take_while(|it| it.0 <= at).filter(|it| it.1.holder == PROCESS);
-        for (when, change) in changes {
+        for (when, change) in changes.take_while(|it| it.0 <= at) {
             let is_next = self.begins_next_request(when, change, kept);
-            for (name, before) in &change.before {
+            for (name, before) in change.before.iter().filter(|it| self.sees(change, &it.0, at)) {
                 if is_next || kept.contains(&**name) || self.is_of_request(change, name) {
                     values.remove(name);
                 } else if when >= first_call || results.contains(&**name) {
@@ -111,6 +110,15 @@ impl Rounds<'_, '_> {
         values.retain(|_, value| !is_digest(value));
         values.extend(self.words_before());
         Some(Forgotten { at, values })
+    }
+
+    /// True if a change is of the process, or of a local variable around the call. The recount follows no write of
+    /// those, so it must be as it was when the flow came back.
+    fn sees(&self, change: &Change, name: &str, back_at: u64) -> bool {
+        let state = self.ctx.state();
+        change.holder == PROCESS
+            || (state.holder_around(self.call.branch, name) == Some(change.holder)
+                && state.changed_at(name) <= back_at)
     }
 
     /// The results that had no value before the first round. The account has no change for them, because nothing
