@@ -110,12 +110,15 @@ pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) 
         |name: &str| model.made_of(name).iter().any(|it| choices::concerns(ctx, node, it, false));
     let own = round.iter().filter(|it| it.element == node).flat_map(|it| changed_at(ctx, it));
     let own = Vec::from_iter(own.map(|it| &**it));
-    let is_comment = |name: &str| own.contains(&name) && !is_guarded(name);
+    let is_of_round = |name: &str| {
+        let mut changed = round.iter().flat_map(|it| changed_at(ctx, it));
+        is_guarded(name) || (!own.contains(&name) && changed.any(|it| **it == *name))
+    };
     let has_items = |count: &Arc<str>| {
         let mut read = model.building_on(count).into_iter().flat_map(|it| model.read_by(it.1));
-        // A log of the levels, their words and their comments collects no item.
+        // A log of the levels, their words, their comments and what stays the same collects no item.
         let is_collected = |it: &str| {
-            is_item(it) && ![DECISION, DECISIONS, count].contains(&it) && !is_comment(it)
+            is_item(it) && ![DECISION, DECISIONS, count].contains(&it) && is_of_round(it)
         };
         (is_item(count) && read.any(|it| is_collected(it))) || is_guarded(count)
     };

@@ -314,3 +314,14 @@ fn a_chain_that_a_call_counts_pays_nothing_that_a_level_has_not_seen() {
         says(&family.state(), wanted);
     }
 }
+
+#[test]
+fn a_log_of_what_stays_the_same_does_not_end_the_chain() {
+    let log = script("t", "log", "append(log, title)", "n");
+    let mut family = Family::of(&two_levels("t", &log), IDLE);
+    family.caller("start by=ines $level=1 $amount=100 $log=[] $title=desk; complete a user=max");
+    family.caller("complete a user=dora $amount=900");
+    assert_eq!(family.state(), "a");
+    family.caller("complete a user=max; complete a user=dora");
+    assert_eq!(family.state(), "pay");
+}
