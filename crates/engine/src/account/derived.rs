@@ -438,6 +438,9 @@ impl<'w, 'a> Walk<'w, 'a> {
         let (state, Step { spot, visit, .. }) = (self.ctx.state(), step);
         let is_over = way::is_over(state, spot) || visit.done.is_some();
         let made = if is_over { self.results(step) } else { Vec::new() };
+        if !is_over {
+            self.judge_missed_conditions(step, true);
+        }
         self.values.forget_replaced(state, step.at);
         self.values.set(hidden);
         self.judge_guards(step);

@@ -238,3 +238,20 @@ fn a_call_pays_no_value_that_a_guard_in_a_call_beside_it_has_replaced() {
         }
     }
 }
+
+#[test]
+fn no_payment_passes_a_condition_that_a_total_would_meet_by_now() {
+    let pays = "start ps -> b\nuser b who=bob -> pay\njob pay pays=true -> pe\nend pe";
+    for work in ["CALL\nflow c -> e".to_owned(), format!("sub c -> e {{\n{pays}\n}}")] {
+        let caller = format!(
+            "start s -> n\neval n do==amount*2 result=total -> c\n{work}\nboundary t on=c condition==total>1000 -> g
+            user g who=cfo +guarded=total -> z\nend z outcome=z\nend e outcome=e"
+        );
+        for (amount, is_paid) in [(9000, false), (200, true)] {
+            let mut family = Family::start(&caller, pays);
+            family.child(&format!("complete b user=bob $amount={amount}"));
+            let is_open = family.members.iter().any(|it| it.nodes().iter().any(|it| *it == "pay"));
+            assert_eq!(is_open, is_paid, "{work}");
+        }
+    }
+}

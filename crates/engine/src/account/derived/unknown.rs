@@ -90,7 +90,7 @@ impl Walk<'_, '_> {
     /// The variables that an element may have set with other values, because what steers it reads a stale one.
     pub(super) fn steered(&mut self, step: Step<'_>) -> Vec<Made> {
         let (ctx, element) = (self.ctx, step.visit.element);
-        self.judge_missed_conditions(step);
+        self.judge_missed_conditions(step, false);
         let (source, seen) = (ctx.element(element), self.seen(step, step.at));
         if seen.is_empty() || computed::is_run(ctx.state(), step.spot.branch, element) {
             return Vec::new();
@@ -135,8 +135,9 @@ impl Walk<'_, '_> {
     }
 
     /// If a condition at the boundary of an activity holds for the values that this was completed with, and
-    /// [`crate::flow::last_look`] has not let its event happen, that was left out.
-    fn judge_missed_conditions(&mut self, step: Step<'_>) {
+    /// [`crate::flow::last_look`] has not let its event happen, that was left out. The event of an open activity
+    /// misses only results, because it hears of a change itself.
+    pub(super) fn judge_missed_conditions(&mut self, step: Step<'_>, is_open: bool) {
         let (ctx, branch, element) = (self.ctx, step.spot.branch, step.visit.element);
         if computed::is_run(ctx.state(), branch, element) {
             return;
@@ -149,7 +150,9 @@ impl Walk<'_, '_> {
                 let Trigger::Condition { condition, .. } = trigger else { continue };
                 let entered = began_at(ctx.state(), step.spot);
                 let seen = self.read(Step { at: entered, ..step });
-                let Some(cause) = seen.cause(ctx.model.read_by(condition)) else { continue };
+                let is_missed = |it: &Stale| !is_open || (it.is_known() && !it.through.is_empty());
+                let cause = seen.cause(ctx.model.read_by(condition));
+                let Some(cause) = cause.filter(is_missed) else { continue };
                 let mut visits = ctx.state().visits_that_stand().into_iter();
                 let has_fired = visits.any(|(_, it)| it.element == event && it.gave > entered);
                 let value = evaluate::value_with(ctx, branch, condition, &seen.known());
