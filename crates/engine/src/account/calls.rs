@@ -313,6 +313,7 @@ fn changed_since_start(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
             || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
             || outdates_caller(ctx, (it, &all), &above)
             || handed_in::is_stale(ctx, it, &all)
+            || recalculated::is_written_over(ctx, &it.name)
     });
     against.map(|it| it.name.to_string()).collect()
 }

@@ -343,3 +343,39 @@ fn a_source_that_a_mapping_has_written_stays_when_its_result_sends_the_flow_back
     family.caller("complete g user=cfo; complete b user=bob $entered=9000");
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn a_caller_pays_no_result_that_a_worker_has_hidden_from_a_called_guard() {
+    let caller =
+        format!("{}\nstart s -> c\nCALL\nflow c -> pay\njob pay pays=true -> e\nend e", form(""));
+    let called = format!(
+        "start s -> k\njob k -> x\nxor x -> g [= total > 50], e default\n{CFO} -> e\nend e"
+    );
+    let stop = "total was approved with another value";
+    for (acts, wanted) in [
+        ("$total=7", stop),
+        ("$total=70; complete g user=cfo", stop),
+        ("$total=100; complete g user=cfo", "pay"),
+        ("$amount=7", "pay"),
+    ] {
+        let mut family = Family::start(&caller, &called);
+        family.members[0].may_stop = wanted == stop;
+        family.child(&format!("complete-job k {acts}"));
+        says(&family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_call_pays_no_guarded_result_that_a_worker_has_written_over() {
+    let caller = format!(
+        "{}\nstart s -> x\nxor x -> g [= total > 1000], c default\n{CFO} -> c\nCALL\nflow c -> e\nend e",
+        form("")
+    );
+    let called = "start s -> k\njob k -> pay\njob pay pays=true -> e\nend e";
+    for (sent, is_stopped) in [("$total=9000", true), ("$total=100", false), ("$amount=7", false)] {
+        let mut family = Family::start(&caller, called);
+        family.members[1].may_stop = is_stopped;
+        family.child(&format!("complete-job k {sent}"));
+        assert_eq!(!family.members[1].instance.incidents().is_empty(), is_stopped, "{sent}");
+    }
+}

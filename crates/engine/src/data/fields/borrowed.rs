@@ -76,6 +76,13 @@ pub(super) fn check_sent(
     Err(Rejection::FieldNotAllowed { node: ctx.element(task).id.clone(), fields })
 }
 
+/// True if a variable is not what the form of a caller makes of its present sources.
+pub(crate) fn is_written_over(ctx: &Ctx<'_>, name: &str) -> bool {
+    let held = &ctx.state().region(Instance::ROOT_REGION).variables;
+    let result = results(ctx, &[held]).remove(name).filter(|it| it.is_whole);
+    result.and_then(|it| it.value).is_some_and(|it| Some(&it) != held.get(name))
+}
+
 /// A form sends back what it has shown, or nothing.
 fn says_nothing(held: &Variables, name: &str, sent: &Value) -> bool {
     *sent == Value::Null || held.get(name) == Some(sent)

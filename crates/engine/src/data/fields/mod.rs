@@ -7,7 +7,7 @@ pub(crate) mod types;
 pub(crate) mod range;
 pub(crate) mod claims;
 pub(crate) mod calculate;
-mod borrowed;
+pub(crate) mod borrowed;
 pub(crate) mod examine;
 pub(crate) mod columns;
 pub(crate) mod members;
