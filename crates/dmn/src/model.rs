@@ -293,13 +293,14 @@ impl DecisionModel {
         Some(found)
     }
 
-    /// The names of the outputs of a decision's table.
+    /// The names of the outputs of a decision's table. A service or a function has one, under its own name.
     #[must_use]
     pub fn output_names(&self, id_or_name: &str) -> Vec<&str> {
-        let Some(Offered::Decision(index)) = self.offer(id_or_name).map(|it| &it.what) else {
-            return Vec::new();
+        let Some(offer) = self.offer(id_or_name) else { return Vec::new() };
+        let Offered::Decision(index) = offer.what else {
+            return vec![offer.name.as_ref().unwrap_or(&offer.id)];
         };
-        let outputs = self.table_of(self.decision(*index)).into_iter().flat_map(|it| &it.outputs);
+        let outputs = self.table_of(self.decision(index)).into_iter().flat_map(|it| &it.outputs);
         outputs.filter_map(|it| it.name.as_deref()).collect()
     }
 

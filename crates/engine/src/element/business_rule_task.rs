@@ -25,7 +25,7 @@ pub(super) fn work(
     rule: &BusinessRule,
 ) -> Result<(), Rejection> {
     let decided = decide(ctx, branch, rule, &evaluate::scope(ctx, branch)).and_then(|found| {
-        let mut variables = before_earlier_rounds(ctx, element, rule);
+        let mut variables = before_earlier_rounds(ctx, element, &found.outputs);
         variables.extend(variables_of(rule, found.result.clone()));
         let place = ctx.place_of_results(branch, element);
         data_object::check_computed(ctx, place, &variables)?;
@@ -62,9 +62,9 @@ fn variables_of(rule: &BusinessRule, result: Value) -> Variables {
 
 /// What the outputs of Flowable's task were before it set them. They get that back if no rule matches any more. A round of
 /// a drawn loop keeps them, as in Flowable, unless there are guards.
-fn before_earlier_rounds(ctx: &Ctx<'_>, element: ElementIndex, rule: &BusinessRule) -> Variables {
+fn before_earlier_rounds(ctx: &Ctx<'_>, element: ElementIndex, outputs: &[String]) -> Variables {
     let state = ctx.state();
-    if rule.outputs.is_empty() || state.visits(element) < 2 {
+    if outputs.is_empty() || state.visits(element) < 2 {
         return Variables::new();
     }
     let mut keepers = Vec::from_iter(state.visits_that_stand().into_iter().map(|it| it.1));
@@ -80,7 +80,7 @@ fn before_earlier_rounds(ctx: &Ctx<'_>, element: ElementIndex, rule: &BusinessRu
         let (name, value) = of_name(newest.take_while(|it| is_own(it)).last()?.1)?;
         Some((name, value.filter(|it| !is_digest(it)).unwrap_or_default()))
     };
-    rule.outputs.iter().filter_map(before).collect()
+    outputs.iter().filter_map(before).collect()
 }
 
 struct Decided {
@@ -88,6 +88,8 @@ struct Decided {
     version: u32,
     result: Value,
     matched: Vec<MatchedRules>,
+    /// The variables that Flowable's task sets if a rule matches.
+    outputs: Vec<String>,
 }
 
 /// The present result of a decision for these inputs, as variables.
@@ -99,7 +101,7 @@ pub(crate) fn decided(
 ) -> Result<Variables, String> {
     let found = decide(ctx, branch, rule, inputs)?;
     // If no rule matches, nothing is set.
-    let unset = rule.outputs.iter().map(|it| (it.as_str().into(), Value::Null));
+    let unset = found.outputs.iter().map(|it| (it.as_str().into(), Value::Null));
     Ok(unset.chain(variables_of(rule, found.result)).collect())
 }
 
@@ -139,7 +141,10 @@ fn decide(
         rules: rules.rules.clone(),
     };
     let matched = outcome.matched.iter().map(matched).collect();
-    Ok(Decided { decision, version: found.version, result, matched })
+    let is_open = rule.mapping == DecisionMapping::Variables;
+    let outputs = if is_open { found.model.output_names(&decision) } else { Vec::new() };
+    let outputs = outputs.into_iter().map(str::to_owned).collect();
+    Ok(Decided { decision, version: found.version, result, matched, outputs })
 }
 
 fn mapping_of(mapping: DecisionMapping) -> dmn::ResultMapping {

@@ -124,3 +124,28 @@ fn an_output_is_gone_also_if_an_expression_names_the_table() {
         assert_eq!(family.state(), wanted);
     }
 }
+
+#[test]
+fn a_new_submit_keeps_no_output_of_a_table_that_an_expression_names() {
+    let named = TASK.replace("Key=\"t\"", "Key=\"${which}\"");
+    for (amount, wanted) in [(9000, "c"), (200, "b")] {
+        let mut family =
+            Family::of(&format!("start s -> d\n{named}\nflow d -> x\n{TO_CFO}\n{BUY}"), IDLE);
+        let small = table("small", &[("<= 1000", "true")]);
+        family.members[0].library.deploy_decisions(small.as_bytes()).unwrap();
+        family.caller("start by=ines $amount=100 $which=t; return b user=bob to=initiator");
+        family.caller(&format!("complete s user=ines $amount={amount}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn the_outputs_of_a_decision_service_are_results_too() {
+    let service = "<inputData id=\"i\" name=\"amount\"/><decisionService id=\"t\" name=\"small\">\
+        <outputDecision href=\"#u\"/><inputData href=\"#i\"/></decisionService><decision id=\"u\" name=\"u\">\
+        <informationRequirement><requiredInput href=\"#i\"/></informationRequirement>";
+    let small = table("small", &[("<= 1000", "true"), ("> 1000", "false")])
+        .replace("<decision id=\"t\" name=\"t\">", service);
+    let mut family = approved(&small, ("who=ann -> x", &format!("{TO_CFO}\n{BUY}")), 9000);
+    says(&family.caller("complete a user=ann $small=true"), "FIELD_NOT_ALLOWED");
+}
