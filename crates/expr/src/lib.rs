@@ -57,7 +57,9 @@ pub use cells::Slip;
 pub use decimal::{Decimal, DecimalError, Rounding};
 pub use error::{EvalError, EvalErrorKind, ParseError, ParseErrorKind};
 pub use eval::pieces::{Piece, pieces};
-pub use eval::{evaluate, evaluate_unary_tests, evaluate_unary_tests_with, evaluate_with};
+pub use eval::{
+    evaluate, evaluate_strictly, evaluate_unary_tests, evaluate_unary_tests_with, evaluate_with,
+};
 pub use function::{Foreign, Function};
 pub use known_names::KnownNames;
 pub use limits::Limits;

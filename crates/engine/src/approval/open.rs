@@ -18,7 +18,7 @@ use crate::event::{
 };
 use crate::instance::{AddedApprover, ItemState, Task, WorkItem};
 use crate::key::LocalId;
-use crate::people::{CantFind, Found, Opening, Outright, UnitSpec, participants};
+use crate::people::{self, CantFind, Found, Opening, Outright, UnitSpec, participants};
 
 /// The work items of a draft that inherit the place of a leader.
 type Heirs = Vec<(LocalId, Inheritance)>;
@@ -93,9 +93,10 @@ pub(crate) fn open(
     Some(task)
 }
 
-/// True if the people from before were chosen by values that have changed, or some of them are lost.
+/// True if the people from before were chosen by values that have changed or are gone, or some of them are lost.
 fn are_outdated(ctx: &Ctx<'_>, site: (LocalId, ElementIndex), rules: &Approval) -> bool {
     !rests::of_people(ctx, site.0, site.1).is_empty()
+        || people::check_choice(ctx, site.0, rules).is_err()
         || debts::lost_people(ctx.state(), site, rules, u64::MAX).next().is_some()
 }
 

@@ -267,6 +267,22 @@ pub(crate) fn value(ctx: &Ctx<'_>, branch: LocalId, source: &Expression) -> Resu
     evaluated(ctx, From::Branch(branch), source, NOTHING)
 }
 
+/// Fails if an expression has a value only because it takes a missing one as neither greater nor less.
+pub(crate) fn check_no_guess(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    source: &Expression,
+) -> Result<(), String> {
+    let program = ctx.model.program(source);
+    match expr::evaluate_strictly(program, &scope(ctx, branch), &ctx.limits.expr) {
+        Err(error) if value(ctx, branch, source).is_ok() => Err(format!(
+            "{}; set the value and resolve this incident, or compare it with null first",
+            failed(source, &error)
+        )),
+        _ => Ok(()),
+    }
+}
+
 /// Evaluates an expression with the variables of a scope.
 pub(crate) fn value_in(
     ctx: &Ctx<'_>,

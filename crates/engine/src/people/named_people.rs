@@ -10,7 +10,9 @@ use expr::Value;
 use super::gaps::{self, Gap, GapKind};
 use super::{CantFind, Desk, UnitSpec, earlier_work, leaders, nobody_left, resolver};
 use crate::ctx::Ctx;
-use crate::data::evaluate::{as_name, name, names, names_in_order, optional, value};
+use crate::data::evaluate::{
+    as_name, check_no_guess, name, names, names_in_order, optional, value,
+};
 use crate::directory::{Belonging, Directory};
 use crate::event::IncidentCode;
 use crate::key::LocalId;
@@ -104,6 +106,7 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
         };
         return candidates(desk, &super::listener::with_named(desk.ctx, desk.branch, task));
     }
+    check_choice(desk.ctx, desk.branch, rules)?;
     let all = rules.participants.iter().map(|it| Ok((it, meant(desk, &it.who, it.as_one)?)));
     let mut all = all.collect::<Result<Vec<_>, CantFind>>()?;
     for (participant, found) in &mut all {
@@ -157,6 +160,23 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
         lacks.extend(lost_lead);
     }
     make_up(desk, rules, named, &lacks)
+}
+
+/// Fails if a participant would be chosen by the size of a missing value. Files of other engines choose as they do there.
+pub(crate) fn check_choice(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    rules: &Approval,
+) -> Result<(), CantFind> {
+    let own = rules.participants.iter().filter(|_| !rules.is_foreign);
+    let mut texts = own.flat_map(|it| match &it.who {
+        Who::Leader { of, .. } | Who::LeadersUpTo { of, .. } => of.as_slice(),
+        other => other.texts(),
+    });
+    texts.try_for_each(|text| match text {
+        Text::Expression(source) => check_no_guess(ctx, branch, source).map_err(failed),
+        Text::Literal(_) => Ok(()),
+    })
 }
 
 /// Goes on without the unit that had an index, whose person can't be found.

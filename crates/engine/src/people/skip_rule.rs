@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use bpmn::{Approval, ElementIndex, ElementKind, UserTask};
 
-use super::{CantFind, Desk, named_people};
+use super::named_people::{self, failed};
+use super::{CantFind, Desk};
 use crate::approval::still_owed;
 use crate::data::evaluate;
-use crate::event::IncidentCode;
 
 /// Whether the node is skipped. It is not if somebody came back to it, if a person has to fill in a
 /// required field, or if a person has to choose who acts at the next node.
@@ -22,8 +22,11 @@ pub(super) fn is_wanted(desk: &Desk<'_, '_>, rules: &Approval) -> Result<bool, C
     if desk.ctx.state().branch(desk.branch).readmission.is_some() || is_owed() {
         return Ok(false);
     }
-    evaluate::condition(desk.ctx, desk.branch, condition)
-        .map_err(|message| (IncidentCode::ExpressionFailed, message))
+    let is_wanted = evaluate::condition(desk.ctx, desk.branch, condition).map_err(failed)?;
+    if is_wanted {
+        evaluate::check_no_guess(desk.ctx, desk.branch, condition).map_err(failed)?;
+    }
+    Ok(is_wanted)
 }
 
 /// True if a following task has no participant yet. Then somebody has to choose one here.

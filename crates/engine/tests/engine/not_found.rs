@@ -283,3 +283,49 @@ fn a_manager_who_only_assists_does_not_stand_for_one_who_has_left() {
                 start by=ines; person cfo leader=ceo off; complete a user=ann";
     says(&started(rules, acts), "NO_PARTICIPANT");
 }
+
+#[test]
+fn nobody_is_chosen_by_comparing_a_missing_value() {
+    for rules in [
+        r#"who==if~amount>1000~then~"cfo"~else~"bob""#,
+        r#"who==if~amount~in~[0..1000]~then~"bob"~else~"cfo""#,
+        r#"who.users=${amount>1000?'cfo':'bob'}"#,
+        r#"who.users==[{id:"cfo",from:1000},{id:"bob",from:0}][from<amount].id +onEmpty=pass"#,
+        r#"who.leader=1/of:=if~amount>1000~then~"ann"~else~"ines""#,
+        "who=cfo +autoSkip==if~amount>1000~then~false~else~true",
+        "who=cfo +autoSkip=${!(amount>1000)}",
+    ] {
+        let start = "person ines leader=bob; person bob; start by=ines";
+        for amount in ["", " $amount=null"] {
+            says(&started(rules, &format!("{start}{amount}")), "EXPRESSION_FAILED");
+        }
+        let printed = started(rules, &format!("{start} $amount=5"));
+        assert!(!printed.contains("EXPRESSION_FAILED"), "{rules}: {printed}");
+    }
+}
+
+#[test]
+fn a_file_can_say_what_a_missing_value_means() {
+    for rules in [
+        r#"who.users==if~amount!=null~and~amount>1000~then~"cfo"~else~"bob""#,
+        r#"who.users==if~amount>1000~and~amount!=null~then~"cfo"~else~"bob""#,
+        r#"who.users==if~get~or~else(amount>1000,false)~then~"cfo"~else~"bob""#,
+        r#"who.users==if~amount=1000~or~urgent~then~"cfo"~else~"bob""#,
+        r#"who.users=${amount!=null&&amount>1000?'cfo':'bob'}"#,
+        "who=bob who.users==[][from<5].id",
+        "who=bob +autoSkip=${amount<1000}",
+        r#"assignee==if~amount>1000~then~"cfo"~else~"bob""#,
+    ] {
+        says(&started(rules, "start $amount=null; complete a user=bob"), "finished Completed");
+    }
+}
+
+#[test]
+fn a_task_that_opens_again_keeps_nobody_for_a_value_that_is_gone() {
+    let process = r#"start s -> a
+        user a who==if~amount>1000~then~"cfo"~else~"bob" +guarded=amount -> b
+        user b who=zed -> e
+        end e"#;
+    let acts = "start $amount=5; complete a user=bob; complete b user=zed $amount=null";
+    says(&after(process, acts), "EXPRESSION_FAILED");
+}

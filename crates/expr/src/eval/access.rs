@@ -71,7 +71,11 @@ impl Evaluator<'_> {
             return Ok(item_at(&items, *position));
         }
         if items.is_empty() {
-            return Ok(match self.with_item(Value::Null, condition)? {
+            // This null only finds out whether the condition is an index.
+            let is_strict = std::mem::take(&mut self.is_strict);
+            let probed = self.with_item(Value::Null, condition);
+            self.is_strict = is_strict;
+            return Ok(match probed? {
                 Value::Number(_) => Value::Null,
                 _ => Value::List(items),
             });

@@ -225,6 +225,7 @@ impl<'p> Evaluator<'p> {
             frames,
             sees_variables: false,
             functions_made: false,
+            is_strict: self.is_strict,
         };
         let result = self.meter.fuel.deeper(body_levels + 1, || inner.eval(*body));
         self.functions_made |= inner.functions_made;

@@ -1,8 +1,9 @@
 //! Notes that FEEL could not use a value. The standard gives null for it, and then `if`, a filter or
 //! a table would go on as if the answer were no.
 //!
-//! Null itself is no misfit: a value that is missing stays missing. Nor does a misfit count if the
-//! expression asks for its null, or if another part decides alone.
+//! Null itself is no misfit, unless a strict evaluation compares its size: a value that is missing
+//! stays missing. Nor does a misfit count if the expression asks for its null, or if another part
+//! decides alone.
 
 use super::Evaluator;
 use crate::ast::{CompareOp, Node, NodeId};
@@ -67,6 +68,16 @@ impl Evaluator<'_> {
         self.meter.fuel.note(self.placed(error, left.0.unwrap_or(at)));
     }
 
+    /// In a strict evaluation, notes that null is neither greater nor less than anything.
+    pub(super) fn check_order(&self, op: CompareOp, left: Operand<'_>, right: (NodeId, &Value)) {
+        if self.is_strict
+            && !matches!(op, CompareOp::Equal | CompareOp::NotEqual)
+            && [left.1, right.1].contains(&&Value::Null)
+        {
+            self.incomparable(left, right);
+        }
+    }
+
     /// `left op right` in FEEL. Values of two types are no misfit for `=` if they clearly differ.
     pub(super) fn compared(
         &mut self,
@@ -74,6 +85,7 @@ impl Evaluator<'_> {
         left: Operand<'_>,
         right: (NodeId, &Value),
     ) -> Answer<Value> {
+        self.check_order(op, left, right);
         let outcome = feel::compare(&mut self.meter, op, left.1, right.1)?;
         if outcome == Value::Null && *left.1 != Value::Null && *right.1 != Value::Null {
             let is_equality = matches!(op, CompareOp::Equal | CompareOp::NotEqual);

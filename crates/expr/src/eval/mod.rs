@@ -27,8 +27,18 @@ use crate::{feel_operators as feel, uel_operators as uel};
 /// Evaluates a program with the variables of `scope`. Functions in the result become null, so that
 /// the caller gets plain data. Errors: see [`crate::EvalErrorKind`].
 pub fn evaluate(program: &Program, scope: &dyn Scope, limits: &Limits) -> Answer<Value> {
+    plain(program, scope, limits, false)
+}
+
+/// Like [`evaluate`], but it is also an error to ask whether null is greater or less than something.
+/// Both languages would go on as if the answer were no.
+pub fn evaluate_strictly(program: &Program, scope: &dyn Scope, limits: &Limits) -> Answer<Value> {
+    plain(program, scope, limits, true)
+}
+
+fn plain(program: &Program, scope: &dyn Scope, limits: &Limits, is_strict: bool) -> Answer<Value> {
     let fuel = Fuel::new(limits);
-    let (value, has_functions) = run(program, scope, Meter::new(limits, &fuel))?;
+    let (value, has_functions) = run(program, scope, Meter::new(limits, &fuel), is_strict)?;
     fuel.take_failure().map_or(Ok(()), Err)?;
     Ok(if has_functions { value.without_functions() } else { value })
 }
@@ -44,14 +54,19 @@ pub fn evaluate_with(
     limits: &Limits,
     fuel: &Fuel,
 ) -> Answer<Value> {
-    run(program, scope, Meter::new(limits, fuel)).map(|(value, _)| value)
+    run(program, scope, Meter::new(limits, fuel), false).map(|(value, _)| value)
 }
 
 /// The value, and whether there may be functions in it.
-fn run(program: &Program, scope: &dyn Scope, meter: Meter<'_>) -> Answer<(Value, bool)> {
+fn run(
+    program: &Program,
+    scope: &dyn Scope,
+    meter: Meter<'_>,
+    is_strict: bool,
+) -> Answer<(Value, bool)> {
     let meant = program.meant(scope, meter.limits, meter.fuel);
     let program = meant.as_ref().unwrap_or(program);
-    let mut evaluator = Evaluator::new(program, scope, meter);
+    let mut evaluator = Evaluator { is_strict, ..Evaluator::new(program, scope, meter) };
     let value = meter.fuel.deeper(program.levels, || evaluator.eval(program.root))?;
     if matches!(value, Value::List(_) | Value::Context(_)) {
         let checked = evaluator.meter.check_value(&value);
@@ -118,6 +133,8 @@ struct Evaluator<'p> {
     sees_variables: bool,
     /// True if the result may contain functions, or ranges that are never stored.
     functions_made: bool,
+    /// True if it is a misfit to compare the size of null.
+    is_strict: bool,
 }
 
 impl<'p> Evaluator<'p> {
@@ -130,6 +147,7 @@ impl<'p> Evaluator<'p> {
             frames: Vec::new(),
             sees_variables: true,
             functions_made: false,
+            is_strict: false,
         }
     }
 
@@ -324,7 +342,10 @@ impl<'p> Evaluator<'p> {
         let (one, other) = (side(left)?, side(right)?);
         match self.language {
             Language::Feel => self.compared(op, (Some(left), &one), (right, &other)),
-            Language::Uel => uel::compare(&mut self.meter, op, &one, &other),
+            Language::Uel => {
+                self.check_order(op, (Some(left), &one), (right, &other));
+                uel::compare(&mut self.meter, op, &one, &other)
+            }
         }
     }
 
