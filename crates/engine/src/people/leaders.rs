@@ -6,7 +6,7 @@ use super::gaps::{Gap, GapKind};
 use super::named_people::{Names, evaluated, failed};
 use super::{CantFind, Desk, reasons};
 use crate::data::evaluate::{name, optional};
-use crate::directory::{Department, Directory, Person};
+use crate::directory::{Department, Directory};
 
 /// The leader of a person at a level, from 1.
 pub(super) fn at_level(
@@ -18,7 +18,10 @@ pub(super) fn at_level(
     let Some(person) = subject(desk, of, &mut found)? else { return Ok(found) };
     let chain = desk.directory.leaders_above(&person);
     match chain.get(levels(level).saturating_sub(1)..).filter(|rest| !rest.is_empty()) {
-        Some(rest) => take_first(&desk.directory, rest, &mut found),
+        Some(rest) => {
+            take_first(&desk.directory, rest, &mut found);
+            found.gaps.extend(forgotten(&desk.directory, &person, &chain, levels(level)));
+        }
         None => found.gaps.push(too_short(&desk.directory, &person, &chain)),
     }
     Ok(found)
@@ -39,9 +42,11 @@ pub(super) fn up_to(
         title.is_some() && own == title
     };
     let to_title = chain.iter().position(has_title).map_or(chain.len(), |at| at + 1);
-    for at in 0..level.map_or(usize::MAX, levels).min(to_title) {
+    let count = level.map_or(usize::MAX, levels).min(to_title);
+    for at in 0..count {
         take_first(directory, &chain[at..], &mut found);
     }
+    found.gaps.extend(forgotten(directory, &person, &chain, count));
     let end = end_of(directory, &person, &chain);
     let is_reached = chain.iter().any(has_title)
         || match level {
@@ -178,17 +183,35 @@ pub(super) fn next_decides(leaver: &str, next: &str) -> String {
 /// Why a chain lacks the leader who is meant. Nothing is owed only if it ends at the head of the company.
 fn too_short(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
     let (end, last) = (end_of(directory, person, chain), chain.last().copied().unwrap_or(person));
-    let is_own_leader = |it: &Person| it.leader.as_deref() == Some(last);
-    if end.forbids_pass() || directory.people.get(last).is_some_and(is_own_leader) {
-        return end;
-    }
-    let why = match directory.leader_of(last) {
-        Some(_) => Some(format!("the leaders above {last} form a circle")),
-        None => other_top(directory, last)
-            .map(|it| format!("{last} has no leader, but the head of the company may be {it}")),
-    };
-    let Some(why) = why else { return end };
+    let is_open = !end.forbids_pass() && !has_head(directory, person, chain);
+    let other = is_open.then(|| other_top(directory, last)).flatten();
+    other.map_or(end, |it| {
+        wrong_leader(&format!("{last} has no leader, but the head of the company may be {it}"))
+    })
+}
+
+/// True if one of these people is their own leader. That marks the head of the company.
+fn has_head(directory: &Directory, person: &str, chain: &[&str]) -> bool {
+    chain.iter().chain([&person]).any(|it| own_leader(directory, it) == Some(it))
+}
+
+/// The leader who is entered for a person, and does not follow from a department.
+fn own_leader<'d>(directory: &'d Directory, person: &str) -> Option<&'d str> {
+    directory.people.get(person)?.leader.as_deref()
+}
+
+fn wrong_leader(why: &str) -> Gap {
     Gap::new(GapKind::Lost, format!("{why} (enter the right leader; only a head is their own)"))
+}
+
+/// The gap if the first `count` leaders of a chain go on above somebody's own leader who was removed. The
+/// departments give that one a successor, but do not say who was above.
+fn forgotten(directory: &Directory, person: &str, chain: &[&str], count: usize) -> Option<Gap> {
+    let led = [person].into_iter().chain(chain.iter().copied());
+    let (_, removed) = led.zip(chain).take(count.saturating_sub(1)).find(|(led, leader)| {
+        directory.removed.contains_key(**leader) && own_leader(directory, led) == Some(leader)
+    })?;
+    Some(wrong_leader(&format!("{removed} was removed, so nobody knows the leaders above")))
 }
 
 /// Somebody besides this person who leads others and has no leader.
@@ -203,7 +226,7 @@ fn other_top<'d>(directory: &'d Directory, person: &str) -> Option<&'d str> {
     })
 }
 
-/// Why a chain of leaders ends. It is complete only if it ends at a person who is there.
+/// Why a chain of leaders ends. It is complete only if it ends at a person who is there, and not in a circle.
 fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
     let last = chain.last().copied().unwrap_or(person);
     if !directory.is_active(last) {
@@ -213,6 +236,9 @@ fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
         let words = format!("the directory does not know {last}, nor a leader above");
         return Gap::new(GapKind::Lost, words);
     };
+    if directory.leader_of(last).is_some() && !has_head(directory, person, chain) {
+        return wrong_leader(&format!("the leaders above {last} form a circle"));
+    }
     let of_people = directory.people.iter().filter(|it| it.0 != last).map(|it| &it.1.leader);
     let mut leaders = directory.departments.values().map(|it| &it.leader).chain(of_people);
     let leads = !chain.is_empty() || leaders.any(|it| it.as_deref() == Some(last));

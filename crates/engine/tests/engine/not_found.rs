@@ -329,3 +329,36 @@ fn a_task_that_opens_again_keeps_nobody_for_a_value_that_is_gone() {
     let acts = "start $amount=5; complete a user=bob; complete b user=zed $amount=null";
     says(&after(process, acts), "EXPRESSION_FAILED");
 }
+
+#[test]
+fn a_chain_of_managers_that_ends_in_a_circle_is_not_complete() {
+    let departments = "department team parent=unit leader=m1; department unit parent=all leader=m2; \
+                       department all leader=ceo; person ines dept=team; person m1 dept=team; person ceo";
+    for circle in [
+        "person ines leader=m1; person m1 leader=m2; person m2 leader=m1",
+        "person ines leader=m1; person m1 leader=ines",
+        &format!("{departments}; person m2 dept=team"),
+    ] {
+        for rules in ["who.leadersUpTo=top +mode=all", "who.leadersUpTo=3 +mode=all"] {
+            says(&started(rules, &format!("{circle}; start by=ines")), "form a circle");
+        }
+    }
+    let head = "department office leader=sec; person ines leader=ceo; person sec leader=ceo; \
+                person ceo leader=ceo dept=office; start by=ines; complete a user=ceo; complete a user=sec";
+    says(&started("who.leadersUpTo=top +mode=all", head), "finished Completed");
+}
+
+#[test]
+fn nobody_knows_the_managers_above_one_who_was_removed() {
+    let company = "department team leader=carl; person carl; person m2 leader=carl; person m1 leader=m2; \
+                   person ines leader=m1 dept=team; forget m1; start by=ines";
+    for rules in ["who.leadersUpTo=top", "who.leadersUpTo=2", "who.leader=2"] {
+        says(&started(&format!("{rules} +mode=all"), company), "NO_PARTICIPANT");
+    }
+    let by_departments = "department team parent=all leader=m1; department all leader=carl; person carl; \
+                          person ines dept=team; forget m1; start by=ines";
+    for (rules, company) in [("who.leader=1", company), ("who.leadersUpTo=top", by_departments)] {
+        let acts = format!("{company}; complete a user=carl");
+        says(&started(&format!("{rules} +mode=all"), &acts), "finished Completed");
+    }
+}
