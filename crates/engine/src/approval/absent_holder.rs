@@ -8,6 +8,7 @@ use std::sync::Arc;
 use bpmn::{Approval, ElementIndex};
 
 use super::decide::{change_item, task_and_rules};
+use super::lost_refusals::{indispensable, is_of_one_of};
 use super::{substitutes, vote};
 use crate::ctx::Ctx;
 use crate::event::{
@@ -114,7 +115,7 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
             change_item(ctx, own, ItemChange::Inherited(what), None);
             heir.why
         }
-        _ if is_owed(rules, task, item) => {
+        _ if is_owed(ctx, element, rules, (task, item)) => {
             let message = format!("{user} has left; somebody has to decide in that place");
             let assigned = assigned(AssignedHow::Reassigned, vacancy(user), Some(&message));
             change_item(ctx, item, ItemChange::Assigned(assigned), None);
@@ -161,7 +162,7 @@ fn inheritance(
     let (rules, part) = (crate::back::rules_of(ctx, site.1), task.unit_of(item)?.part);
     let after = task.with_state(item, ItemState::Closed(ClosedHow::Removed));
     let (id, own) = after.named_places(part).find(|it| is_own(it.1, &heir.user))?;
-    let may = !is_owed(rules, task, item)
+    let may = !is_owed(ctx, site.1, rules, (task, item))
         || (heir.is_meant_twice
             && own.meant_for() == Some(&heir.user)
             && people::has_all_places(ctx, site, rules, (&after, part)));
@@ -228,7 +229,10 @@ pub(super) fn keep_place(
     let check = own.owner().map(|it| Opening::of(element, draft, item).check(ctx, it));
     let is_twice =
         own.added.is_none() && matches!(check, Some(Err(Rejection::DuplicateApprover { .. })));
-    if !is_somebody_asked || !(has_left(own) || is_twice) || !is_owed(rules, draft, item) {
+    if !is_somebody_asked
+        || !(has_left(own) || is_twice)
+        || !is_owed(ctx, element, rules, (draft, item))
+    {
         return false;
     }
     let found = Arc::make_mut(draft.items.get_mut(&item).expect("it is in the draft"));
@@ -253,12 +257,18 @@ pub(super) fn vacancy(user: &str) -> Seat {
 }
 
 /// True if the task would pass more easily without this work item.
-fn is_owed(rules: &Approval, task: &Task, item: LocalId) -> bool {
+fn is_owed(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    rules: &Approval,
+    (task, item): (&Task, LocalId),
+) -> bool {
     let Some(unit) = task.unit_of(item) else { return false };
     let is_counted = unit.part == VotePart::Voter && counts_everybody(rules);
-    let is_added = task.items[&item].added.is_some() && unit.part != VotePart::Assist;
+    let own = &task.items[&item];
+    let is_awaited = own.added.is_some() || is_of_one_of(own, &indispensable(ctx, node));
     let is_counted = is_counted && !planted::has(planted::Lapse::LeaverDropped);
-    is_added
+    (is_awaited && unit.part != VotePart::Assist)
         || (unit.part == vote::counting_part(rules, task) && (is_counted || unit.items.len() > 1))
 }
 

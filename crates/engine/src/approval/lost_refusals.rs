@@ -4,15 +4,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{Approval, ElementIndex, Mode};
+use bpmn::{Approval, ElementIndex, Mode, Veto};
 
 use super::{added_before, earlier_call, rules_of, vote};
 use crate::account::objections;
 use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::element::repetition;
-use crate::event::{BackKind, UndoneBy};
-use crate::instance::{Instance, ItemState, Task, Transition, Visit, WorkItem};
+use crate::event::{BackKind, UndoneBy, VotePart};
+use crate::instance::{Instance, ItemState, Measure, Task, Transition, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::people::Opening;
 use crate::{REJECT, RETURN, is_refusal};
@@ -92,8 +92,37 @@ fn lost_at(
     objectors
 }
 
-/// Gives a task that is about to open to those who have lost an objection there, if the rules still mean them. They hold
-/// the place that they could claim. Where one decision is enough, nobody else is asked.
+/// The people whose places stay at a node even if they have left: their objection is lost, or their veto has no answer.
+pub(crate) fn indispensable(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
+    let (state, veto) = (ctx.state(), &crate::back::rules_of(ctx, node).veto);
+    if !state.has_had_objection(node) && state.parent().is_none() {
+        return BTreeSet::new();
+    }
+    let mut found = objectors_at(ctx, node);
+    for (id, _) in state.activities().having(Measure::Tasks).filter(|it| it.1.element == node) {
+        found.extend(objectors(ctx, *id, objects));
+    }
+    let mut found = with_their_places(state, node, found);
+    if *veto != Veto::Nobody {
+        let mut refusers = objections::unanswered_people(ctx, node);
+        refusers.extend(objections::refusers(ctx, Instance::ROOT_BRANCH, node).unwrap_or_default());
+        let refusers = with_their_places(state, node, refusers).into_iter();
+        found.extend(refusers.filter(|it| !matches!(veto, Veto::Users(all) if !all.contains(it))));
+    }
+    found
+}
+
+/// These people, and all whose place at a node one of them has had.
+fn with_their_places(
+    state: &Instance,
+    node: ElementIndex,
+    people: BTreeSet<String>,
+) -> BTreeSet<String> {
+    people.iter().flat_map(|it| state.in_same_place(node, it)).map(str::to_owned).collect()
+}
+
+/// Gives a task that is about to open to those who have lost an objection there, or else to those whose place they had, if
+/// the rules still mean them. Where one decision is enough, nobody else is asked.
 pub(super) fn hand_back(
     ctx: &Ctx<'_>,
     node: ElementIndex,
@@ -108,34 +137,43 @@ pub(super) fn hand_back(
             open.filter_map(|it| ctx.state().task(*it.0)).flat_map(|it| it.items.values());
         !items.any(|it| it.is_pending() && it.person() == Some(person))
     });
-    for person in &people {
-        let may_claim = |(id, item): &(&LocalId, &Arc<WorkItem>)| {
-            let opening = Opening::of(node, &draft, **id);
-            opening.part == counts
-                && item.data.assignee.is_none()
-                && opening.check(ctx, person).is_ok()
-                && (is_candidate(ctx, item, person)
-                    || (draft.items.len() == 1 && is_of_unlisted_group(ctx, node, item)))
-        };
-        if let Some(id) = draft.items.iter().find(may_claim).map(|it| *it.0) {
-            draft.items.entry(id).and_modify(|it| {
-                Arc::make_mut(it).data.assignee = Some(person.clone());
-            });
-        }
-    }
-    let deciding = draft.units.iter().filter(|it| it.part == counts).flat_map(|it| &it.items);
-    let (own, others): (Vec<LocalId>, Vec<LocalId>) =
-        deciding.partition(|id| is_of_one_of(&draft.items[*id], &people));
+    let own = Vec::from_iter(people.iter().filter_map(|person| {
+        let mut holders = ctx.state().in_same_place(node, person);
+        holders.find_map(|it| take_place(ctx, node, (&mut draft, counts), it))
+    }));
     if !own.is_empty() && vote::one_is_enough(rules, &draft) {
+        let deciding = draft.units.iter().filter(|it| it.part == counts).flat_map(|it| &it.items);
+        let others = Vec::from_iter(deciding.copied().filter(|it| !own.contains(it)));
         others.into_iter().for_each(|id| draft.remove(id));
     }
     draft
 }
 
-fn is_candidate(ctx: &Ctx<'_>, item: &WorkItem, person: &String) -> bool {
+/// The work item of a part that a person has in a draft. They get one that they could claim.
+fn take_place(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    (draft, part): (&mut Task, VotePart),
+    person: &str,
+) -> Option<LocalId> {
+    let may_claim = |(id, item): &(LocalId, &WorkItem)| {
+        item.data.assignee.is_none()
+            && Opening::of(node, draft, *id).check(ctx, person).is_ok()
+            && (is_candidate(ctx, item, person)
+                || (draft.items.len() == 1 && is_of_unlisted_group(ctx, node, item)))
+    };
+    let claimed = draft.named_places(part).find(may_claim).map(|it| it.0);
+    if let Some(item) = claimed.and_then(|id| draft.items.get_mut(&id)) {
+        Arc::make_mut(item).data.assignee = Some(person.to_owned());
+    }
+    let is_own = |it: &WorkItem| [it.person(), it.meant_for()].contains(&Some(person));
+    draft.named_places(part).find(|it| is_own(it.1)).map(|it| it.0)
+}
+
+fn is_candidate(ctx: &Ctx<'_>, item: &WorkItem, person: &str) -> bool {
     let groups = ctx.library.directory().groups_of(person).unwrap_or_default();
     item.data.is_open_to_all()
-        || item.data.candidate_users.contains(person)
+        || item.data.candidate_users.iter().any(|it| it == person)
         || item.data.candidate_groups.iter().any(|it| groups.contains(it))
 }
 
@@ -146,7 +184,7 @@ fn is_of_unlisted_group(ctx: &Ctx<'_>, node: ElementIndex, item: &WorkItem) -> b
     item.data.candidate_groups.iter().any(is_unlisted) && !crate::people::may_vary(ctx.model, node)
 }
 
-fn is_of_one_of(item: &WorkItem, people: &BTreeSet<String>) -> bool {
+pub(super) fn is_of_one_of(item: &WorkItem, people: &BTreeSet<String>) -> bool {
     [item.person(), item.meant_for()].into_iter().flatten().any(|it| people.contains(it))
 }
 
@@ -156,6 +194,7 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let Some((task, rules)) = super::decide::task_and_rules(ctx, id) else { return false };
     let has_lost = |silent: Vec<&WorkItem>, counts: Objection| {
         let people = if silent.is_empty() { BTreeSet::new() } else { objectors(ctx, id, counts) };
+        let people = with_their_places(ctx.state(), ctx.state().activities()[&id].element, people);
         silent.into_iter().any(|it| is_of_one_of(it, &people))
     };
     let part = vote::counting_part(rules, task);

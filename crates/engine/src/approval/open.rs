@@ -54,7 +54,8 @@ pub(crate) fn open(
                 pass(ctx, branch, element, outright);
                 return None;
             }
-            Ok(found) => {
+            Ok(mut found) => {
+                people::add_places_of_leavers(ctx, (branch, element), rules, &mut found);
                 specs = found.units;
                 let named = match found.automatic {
                     Some(_) if specs.is_empty() => Ok(nobody()),

@@ -43,7 +43,9 @@ use crate::model::Model;
 use crate::rejection::Rejection;
 
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
-pub(crate) use named_people::{Heir, check_choice, leaders_above, next_leader, people_of};
+pub(crate) use named_people::{
+    Heir, add_places_of_leavers, check_choice, leaders_above, next_leader, people_of,
+};
 pub(crate) use repeated::{guarded_now, keep_guarded};
 pub(crate) use resolver::{answered, ask, forget, has_resolver, resolver_in, resolver_of};
 

@@ -8,7 +8,8 @@ use bpmn::{
 use expr::Value;
 
 use super::gaps::{self, Gap, GapKind};
-use super::{CantFind, Desk, UnitSpec, earlier_work, leaders, nobody_left, resolver};
+use super::{CantFind, Desk, Found, UnitSpec, earlier_work, leaders, nobody_left, resolver};
+use crate::approval::lost_refusals;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{
     as_name, check_no_guess, name, names, names_in_order, optional, value,
@@ -366,6 +367,33 @@ pub(crate) fn next_leader(
         why: leaders::next_decides(leaver, &user),
         user,
     })
+}
+
+/// Gives those who have objected and left the units that the rules would give them, unless a leader or a fallback has
+/// taken over.
+pub(crate) fn add_places_of_leavers(
+    ctx: &Ctx<'_>,
+    (branch, element): (LocalId, ElementIndex),
+    rules: &Approval,
+    found: &mut Found,
+) {
+    if found.fallback.is_some() {
+        return;
+    }
+    let (people, units) = (lost_refusals::indispensable(ctx, element), &mut found.units);
+    let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
+    for leaver in people.iter().filter(|it| !desk.directory.is_active(it)) {
+        let has_leaver =
+            |it: Names| it.users.contains(leaver) || it.replaced.contains(&(leaver.clone(), None));
+        let own = rules.participants.iter().find(|it| {
+            !it.as_one
+                && units.iter().any(|unit| unit.part == it.part)
+                && meant(&desk, &it.who, false).is_ok_and(has_leaver)
+        });
+        if let Some(own) = own.filter(|_| units.iter().all(|it| it.person() != Some(leaver))) {
+            add(units, own, users(vec![leaver.clone()]));
+        }
+    }
 }
 
 /// Finds the people that a rule names and who may act, each once. A group stays a group if it is one

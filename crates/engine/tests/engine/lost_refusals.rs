@@ -2,7 +2,7 @@
 
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
-use crate::owed_people::says;
+use crate::owed_people::{after, says};
 
 /// Lea has refused at `l`, and Bob's new amount has had the whole fork done again.
 fn after_second_walk(law: &str, called: &str, refuse: impl Fn(&mut Family)) -> Family {
@@ -59,15 +59,6 @@ fn a_vote_waits_for_whoever_has_used_their_veto() {
         family.caller(&format!("complete l user=lea decision={word}"));
         assert_eq!(family.state(), wanted);
     }
-}
-
-#[test]
-fn a_colleague_decides_once_whoever_refused_has_left() {
-    let mut family = after_second_walk("l, b\nuser l who=lea,leo -> j", IDLE, |family| {
-        family.caller("complete l user=lea decision=reject; person leo; person lea off");
-    });
-    family.caller("complete l user=leo");
-    assert_eq!(family.state(), "pay");
 }
 
 #[test]
@@ -139,4 +130,73 @@ fn a_vote_waits_for_whoever_has_lost_such_a_word() {
 fn abstentions_pass_no_vote() {
     let mut family = with_words("who=ann,bob,cy +mode=vote +passAt=2");
     says(&family.caller("complete a user=ann decision=abstain"), "would count as an approval");
+}
+
+/// Somebody has refused at `l`, and Bob's new amount has had the whole fork done again.
+fn asked_again(rules: &str, refusal: &str, then: &str) -> String {
+    asked_again_in("person ann", rules, refusal, then)
+}
+
+/// The same with one more entry in the directory.
+fn asked_again_in(entry: &str, rules: &str, refusal: &str, then: &str) -> String {
+    let process = format!(
+        "start s -> m\nuser m who=mia +guarded=amount -> f\nand f -> l, b\nuser l {rules} -> j
+        user b who=bob -> j\nand j -> y\nxor y -> no [= decision = \"reject\"], e default
+        end e outcome=ok\nend no outcome=no rejected"
+    );
+    let acts = format!(
+        "person lea groups=law; person leo groups=law; person lu groups=law; person kim; {entry}; start $amount=1; \
+         complete m user=mia; {refusal}; complete b user=bob $amount=99; complete m user=mia; \
+         complete b user=bob; {then}"
+    );
+    after(&process, &acts)
+}
+
+#[test]
+fn the_place_of_somebody_who_refused_and_has_left_waits_for_an_administrator() {
+    let refusal = "complete l user=lea decision=reject; person lea groups=law off";
+    let reassigned = "reassign l to=lu user=root groups=admin reason=left; complete l user=lu";
+    for rules in ["who=lea,leo", "who.groups=law", "who=lea!lead,leo!lead"] {
+        says(&asked_again(rules, refusal, "complete l user=leo"), "! NOT_AUTHORIZED");
+        says(&asked_again(rules, refusal, reassigned), "finished Completed");
+    }
+    let others = "complete l user=leo; complete l user=lu";
+    for rules in ["who.groups=law +mode=all", "who=lea,leo,lu +mode=vote +passAt=2 +rejectAt=1"] {
+        says(&asked_again(rules, refusal, others), "needs the decision of lea");
+        let removed = format!("{others}; remove l who=lea user=root groups=admin");
+        says(&asked_again(rules, refusal, &removed), "finished Completed");
+    }
+    // Her reject would not have decided this vote.
+    says(
+        &asked_again("who=lea,leo,lu +mode=vote +passAt=2", refusal, others),
+        "finished Completed",
+    );
+}
+
+#[test]
+fn a_refusal_of_a_substitute_goes_back_to_the_person_who_was_away() {
+    let refusal = "complete l user=kim decision=reject; person ann";
+    let acts = |then| asked_again_in("person ann away=kim:0:1000", "who=ann,leo", refusal, then);
+    says(&acts("complete l user=leo"), "! NOT_AUTHORIZED");
+    says(&acts("complete l user=ann"), "finished Completed");
+}
+
+#[test]
+fn a_veto_against_the_same_request_outlasts_its_person() {
+    let process = |rules: &str| {
+        format!(
+            "start s -> d\nuser d assignee=ines -> a
+            user a who=ann,bob,vic +mode=vote +passAt=2 +veto=vic +guarded=amount +onReject=d {rules} -> e\nend e"
+        )
+    };
+    let acts = |amount: u32| {
+        format!(
+            "start by=ines $amount=9; complete d user=ines; complete a user=vic decision=reject; \
+             person vic off; complete d user=ines $amount={amount}; complete a user=ann; complete a user=bob"
+        )
+    };
+    for rules in ["", "back.resubmit=straight_back", "back.participant=compete"] {
+        says(&after(&process(rules), &acts(9)), "needs the decision of vic");
+        says(&after(&process(rules), &acts(5)), "finished Completed");
+    }
 }

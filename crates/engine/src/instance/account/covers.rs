@@ -57,6 +57,15 @@ impl Instance {
             .map(|it| it.absent.as_str())
     }
 
+    /// A person, and then all whose place at a node they have had.
+    pub(crate) fn in_same_place<'s>(
+        &'s self,
+        node: ElementIndex,
+        person: &'s str,
+    ) -> impl Iterator<Item = &'s str> {
+        [person].into_iter().chain(self.ever_covered_by(node, person))
+    }
+
     fn covers_at(&self, site: Site) -> impl Iterator<Item = &Cover> {
         let covers = self.account.seldom.iter().flat_map(|it| &it.covers);
         covers.filter(move |it| self.is_same_task(it.site, site))
