@@ -201,10 +201,15 @@ pub(super) fn go_on(
         change_item(ctx, item, ItemChange::Waits, None);
     }
     let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
-    for item in vote::moot(rules, task) {
+    let moot = vote::moot(rules, task);
+    if moot.is_empty() {
+        return take_turns(ctx, id);
+    }
+    for item in moot {
         change_item(ctx, item, ItemChange::Closed(ClosedHow::Superseded), None);
     }
-    take_turns(ctx, id);
+    // The task may have waited only for one of these.
+    go_on(ctx, id, by, automatic);
 }
 
 /// A deadline approves for those whose turn it is, if others would come after them. True if it did.

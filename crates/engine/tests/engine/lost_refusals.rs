@@ -182,6 +182,14 @@ fn a_refusal_of_a_substitute_goes_back_to_the_person_who_was_away() {
 }
 
 #[test]
+fn a_vote_does_not_wait_for_a_veto_whose_place_has_decided() {
+    let acts = "complete l user=leo; complete l user=lu; add l user=lea who=kim at=before; \
+                complete l user=kim decision=reject";
+    let rules = "who=lea,leo,lu +mode=vote +passAt=2 +veto=lea";
+    says(&asked_again(rules, "complete l user=lea decision=reject", acts), "finished Completed");
+}
+
+#[test]
 fn a_veto_against_the_same_request_outlasts_its_person() {
     let process = |rules: &str| {
         format!(
