@@ -115,7 +115,9 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
             change_item(ctx, own, ItemChange::Inherited(what), None);
             heir.why
         }
-        _ if is_owed(ctx, element, rules, (task, item)) => {
+        _ if is_owed(ctx, element, rules, (task, item))
+            || ctx.state().is_added_too(id, &task.items[&item]) =>
+        {
             let message = format!("{user} has left; somebody has to decide in that place");
             let assigned = assigned(AssignedHow::Reassigned, vacancy(user), Some(&message));
             change_item(ctx, item, ItemChange::Assigned(assigned), None);

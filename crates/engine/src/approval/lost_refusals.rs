@@ -188,8 +188,8 @@ pub(super) fn is_of_one_of(item: &WorkItem, people: &BTreeSet<String>) -> bool {
     [item.person(), item.meant_for()].into_iter().flatten().any(|it| people.contains(it))
 }
 
-/// True if a vote can't pass yet: somebody has not answered whose lost reject or word would outweigh its approvals, or
-/// who has a veto over a request that was refused.
+/// True if a vote can't pass yet: somebody has not answered whose lost reject or word would outweigh its approvals,
+/// who has a veto over a request that was refused, or who was added before the rules named them.
 pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let Some((task, rules)) = super::decide::task_and_rules(ctx, id) else { return false };
     let has_lost = |silent: Vec<&WorkItem>, counts: Objection| {
@@ -208,6 +208,7 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
             || !objections::unanswered_people(ctx, open.element).is_empty()
     };
     (vote::silent_vetoes(rules, task).next().is_some() && is_contested())
+        || silent.clone().any(|it| ctx.state().is_added_too(id, it))
         || has_lost(silent.collect(), holds_back)
         || (matches!(rules.mode, Mode::Vote { .. })
             && !objecting(ctx, id).is_empty()

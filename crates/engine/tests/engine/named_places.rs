@@ -548,3 +548,24 @@ fn an_added_approver_stays_when_a_repeated_task_opens_again() {
         says(&after(process, &format!("{acts}; complete a user=xan")), "= c");
     }
 }
+
+#[test]
+fn an_added_approver_whom_the_rules_name_too_is_still_owed() {
+    let acts = |more: &str| {
+        format!(
+            "start $amount=1; complete g user=gus; add a user=ann who=cy; set $amount=9; \
+             complete g user=gus; {more}"
+        )
+    };
+    for mode in ["+mode=vote +passAt=2", "+mode=all"] {
+        let process = format!(
+            "start s -> g\nuser g who=gus +guarded=amount -> a
+            user a who=ann,bob who==if~amount>5~then~\"cy\"~else~[] {mode} +guarded=amount -> e\nend e"
+        );
+        for before in ["", "set $amount=2; complete g user=gus; "] {
+            let named = acts(&format!("{before}complete a user=ann; complete a user=bob"));
+            says(&after(&process, &named), "= a");
+            says(&after(&process, &format!("{named}; complete a user=cy")), "finished Completed");
+        }
+    }
+}

@@ -116,7 +116,7 @@ impl Instance {
     }
 
     /// None for a temporary step.
-    fn site_of_own(&self, task: LocalId) -> Option<Site> {
+    pub(super) fn site_of_own(&self, task: LocalId) -> Option<Site> {
         self.task(task).filter(|it| !matches!(it.origin, TaskOrigin::Inserted { .. }))?;
         self.activity(task).map(|it| (it.branch, it.element))
     }

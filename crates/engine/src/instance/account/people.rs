@@ -197,6 +197,22 @@ impl Instance {
         added.filter(move |it| self.is_same_task(it.0, site)).map(|(site, it)| (site.0, it))
     }
 
+    /// True if the person of a work item in an open task was added to an earlier task, and is owed although the rules
+    /// name them now.
+    pub(crate) fn is_added_too(&self, id: LocalId, item: &WorkItem) -> bool {
+        self.site_of_own(id).is_some_and(|site| {
+            let mut owed =
+                self.added_at(site).filter(|it| !it.1.is_waived && !it.1.is_of_step_before);
+            owed.any(|it| self.is_place_of(site.1, item, &it.1.person))
+        })
+    }
+
+    /// True if a person has a work item of a node, or has had its place.
+    fn is_place_of(&self, node: ElementIndex, item: &WorkItem, person: &str) -> bool {
+        let mut holders = self.in_same_place(node, person);
+        holders.any(|it| [item.person(), item.meant_for()].contains(&Some(it)))
+    }
+
     /// The approvers who were added to any task of a node, open or not.
     pub(crate) fn ever_added_at(&self, node: ElementIndex) -> impl Iterator<Item = AddedApprover> {
         let tasks = self.activities.keys().filter_map(|it| self.task(*it));
@@ -309,8 +325,19 @@ impl Instance {
                 && it.approved_at.is_some()
                 && !is_seated(it)
         };
+        // A named place can't show that its person was added too, so the account keeps that within a round.
+        let is_named = |it: &AddedApprover| {
+            let is_same_round = match task.origin {
+                TaskOrigin::Back(kind) => !kind.is_of_administrator() || it.approved_at.is_none(),
+                _ => self.account.asked_again().any(|node| node == task.element),
+            };
+            let mut named = task.items.iter().map(|it| &it.item).filter(|it| it.added.is_none());
+            is_same_round
+                && !it.is_waived
+                && named.any(|item| self.is_place_of(site.1, item, &it.person))
+        };
         let (mut added, mut removes) =
-            (std::mem::take(&mut self.account.seldom().people.added), false);
+            (self.people().map(|it| it.added.clone()).unwrap_or_default(), false);
         added.retain_mut(|(at, it)| {
             let has_more_heirs = || self.heirs_around(site.0, at.0).any(|it| it.1.len() > 1);
             if !self.is_same_task(*at, site) || (it.is_waived && !chooses) || has_more_heirs() {
@@ -318,6 +345,9 @@ impl Instance {
             }
             if it.is_of_step_before {
                 return !is_seated(it);
+            }
+            if is_named(it) {
+                return true;
             }
             it.is_waived = is_left_out(it);
             removes |= it.is_waived;
