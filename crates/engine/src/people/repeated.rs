@@ -16,8 +16,8 @@ use crate::approval::vote::has_veto;
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::event::{Automatic, GuardedKept};
-use crate::instance::{DECISION, Instance};
+use crate::event::{Automatic, Cause, GuardedKept};
+use crate::instance::{DECISION, Instance, PastOutcome};
 use crate::key::LocalId;
 use crate::model;
 
@@ -143,13 +143,22 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     });
     let has_lapsed = choices::lapsed(desk.ctx, Some(desk.branch)).contains(&earlier);
     let is_opposed = is_opposed || objections::has_objected(desk.ctx, person, vote);
-    (is_unchanged && !has_lapsed && !is_opposed && !is_used_up(desk, vote)).then_some(*found)
+    (is_unchanged && !has_lapsed && !is_opposed && !is_used_up(desk, person, vote))
+        .then_some(*found)
 }
 
-/// True if a payment has followed an approval, or a return from this task.
-fn is_used_up(desk: &Desk<'_, '_>, vote: u64) -> bool {
+/// True if a payment has followed an approval, or a return from this task, or if its person has ended the request since.
+fn is_used_up(desk: &Desk<'_, '_>, person: &str, vote: u64) -> bool {
     let state = desk.ctx.state();
+    let has_ended = |past: &PastOutcome| {
+        past.last.as_ref().is_some_and(|it| it.revision >= vote)
+            && past
+                .conclusion
+                .as_ref()
+                .is_some_and(|it| it.cause != Cause::Flow && it.operator.as_deref() == Some(person))
+    };
     state.lost_say_at(desk.element).is_some_and(|it| it.1 > vote)
+        || state.past_outcomes().iter().any(has_ended)
         || state.visits_that_stand().into_iter().any(|(_, it)| {
             it.gave > vote && it.left > 0 && calls::leads_to_payment(desk.ctx, it.element)
         })

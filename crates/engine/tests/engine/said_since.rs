@@ -1,6 +1,7 @@
 //! `dedupe` asks again if something was said that the earlier approval can't have answered.
 
 use crate::one_account::Family;
+use crate::owed_people::{self, says};
 
 /// Where the request is after the CFO has approved, and a review has followed. That is a task, and then a call.
 #[track_caller]
@@ -210,5 +211,22 @@ fn a_temporary_step_does_not_count_for_what_its_author_has_hidden() {
         family.caller("insert after=a who=ann user=max; complete m user=max; complete a user=al");
         family.caller("complete #8 user=ann");
         assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn whoever_has_terminated_a_request_is_asked_again() {
+    let process = "start s -> a\nuser a who=ann -> b\nuser b who=bob,ann -> c
+        user c who=ann +dedupe=all -> e\nend e";
+    for (who, reopened, wanted) in [
+        ("ann", "b; complete b user=bob", "= c"),
+        ("bob", "b; complete b user=bob", "finished Completed"),
+        ("ann", "a; complete a user=ann; complete b user=bob", "finished Completed"),
+    ] {
+        let reopened = reopened.replacen(';', " user=root groups=admin reason=yes;", 1);
+        let acts = format!(
+            "start; complete a user=ann; terminate user={who} reason=no; reopen {reopened}"
+        );
+        says(&owed_people::after(process, &acts), wanted);
     }
 }
