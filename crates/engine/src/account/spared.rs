@@ -9,8 +9,8 @@ use expr::Value;
 
 use super::recount::Retry;
 use super::{
-    Entry, Point, called, calls, choices, dropped, has_effect, interrupted, objections, rests,
-    waivers, way,
+    Entry, Point, by_people, called, calls, choices, dropped, has_effect, interrupted, objections,
+    rests, waivers, way,
 };
 use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_retracted, refuses};
@@ -19,10 +19,10 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
-use crate::element;
 use crate::event::{Automatic, DebtKind};
 use crate::instance::{Activity, Instance, Transition, Visit, is_digest};
 use crate::key::LocalId;
+use crate::{element, model};
 
 /// A refusal that is the last word of people at its node.
 #[derive(Clone, Copy)]
@@ -201,11 +201,11 @@ fn names_item(ctx: &Ctx<'_>, name: &str) -> bool {
     paths.any(|it| it.split('.').next() == Some(name))
 }
 
-/// The variables that have changed and say nothing about the request, as they were at each step before a refusal. If a
-/// guard has refused the same values, these are all but the newer decisions of others.
+/// The flags and counts that have changed, as they were at each step before a refusal. If a guard has refused the same
+/// values, whatever people have changed is among them. The newer decisions of others are not.
 fn leftovers(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
     let state = ctx.state();
-    let takes_all = choices::is_guard(ctx, word.node) && !is_new_request(ctx, word, branch);
+    let is_same = choices::is_guard(ctx, word.node) && !is_new_request(ctx, word, branch);
     let is_decided_anew = |name: &str| {
         let by_others = |it: &Transition| {
             (word.at + 1..=state.changed_at(name)).contains(&it.revision) && !is_hers(ctx, it)
@@ -213,12 +213,21 @@ fn leftovers(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
         (ctx.model.stands_for_decisions(name) || ctx.model.verdicts().contains(name))
             && state.decisions().iter().any(by_others)
     };
+    // A worker has answered for the present request.
+    let is_answer = |name: &str| {
+        let mut workers =
+            ctx.model.definition().elements.iter().filter(|it| computed::has_worker(it));
+        workers.any(|it| model::results(it).any(|it| it == name))
+    };
     let is_left = |it: &rests::Changed| {
-        let is_of_file =
-            || objections::is_bookkeeping(ctx, branch, &it.name) && !names_item(ctx, &it.name);
+        let is_of_file = || {
+            objections::is_bookkeeping(ctx, branch, &it.name)
+                && !names_item(ctx, &it.name)
+                && !is_answer(&it.name)
+        };
         !is_decided_anew(&it.name)
             && !it.old().is_some_and(is_digest)
-            && (takes_all || is_of_file())
+            && ((is_same && by_people::have_set(ctx, &it.name)) || is_of_file())
     };
     let as_at = |since: u64| {
         let (left, own): (Vec<_>, Vec<_>) =
