@@ -44,6 +44,7 @@ mod jumped_over;
 pub(crate) mod debts;
 mod dropped;
 mod spared;
+pub(crate) mod refusal_results;
 pub(crate) mod lost_events;
 pub(crate) mod objections;
 mod earlier_rounds;

@@ -13,7 +13,9 @@ use expr::Value;
 
 use super::restore_variables::GivenBack;
 use super::straight_back;
-use crate::account::{Point, calls, can_approve, can_reach, choices, rests, reused};
+use crate::account::{
+    Point, calls, can_approve, can_reach, choices, refusal_results, rests, reused,
+};
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
 use crate::event::BackKind;
@@ -49,6 +51,7 @@ pub(super) fn of<'v>(
     let level = rewind::of_chain(ctx, &undone);
     values.retain(|(_, name), _| level.is_empty() || !rewind::counts_rounds(ctx, &undone, name));
     values.extend(level);
+    values.retain(|(_, name), then| !refusal_results::stays(ctx, &undone, name, then.as_ref()));
     // An object also holds what others have entered.
     given_back_with(ctx, values, |name, before| {
         !matches!(before, Some(Value::Context(_))) && ctx.model.grows(name)

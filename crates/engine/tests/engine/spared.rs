@@ -147,3 +147,61 @@ fn another_approver_answers_a_refusal_and_the_initiator_may_give_up() {
     family.caller("complete a user=cfo decision=reject; complete fix user=ines $quit=true");
     assert_eq!(family.state(), "completed e");
 }
+
+#[test]
+fn a_new_answer_of_a_worker_is_no_leftover() {
+    let mapped = "<serviceTask id='b' quorate:jobType='b'><extensionElements><zeebe:ioMapping>\
+        <zeebe:output source='= flagged' target='flagged'/></zeebe:ioMapping></extensionElements></serviceTask>\nflow b";
+    for job in ["job b", mapped] {
+        let mut family = Family::start(
+            &format!(
+                "start s -> b\n{job} -> g\nxor g -> a [= flagged], pay default
+                user a who=cfo +guarded=amount -> x\nxor x -> fix [= decision = \"reject\"], pay default
+                user fix assignee=ines -> b\n{PAY}"
+            ),
+            IDLE,
+        );
+        family.caller("complete-job b $flagged=true; complete a user=cfo decision=reject");
+        family.caller("complete fix user=ines $receipt=r; complete-job b $flagged=false");
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+/// The reject of the second guard leads over a script to a rework, and from there back to that guard alone.
+fn reworked(script: &str, lines: &str) -> Family {
+    let mut family = Family::start(
+        &format!(
+            "start s -> a\nuser a who=ann +guarded=amount -> m\nuser m who=max +guarded=amount -> x
+            xor x -> t [= decision = \"reject\"], g default\n{script}\nuser fix assignee=ines -> m\n{lines}"
+        ),
+        IDLE,
+    );
+    family.caller("complete a user=ann; complete m user=max decision=reject");
+    family.caller("complete fix user=ines $amount=9000; complete a user=ann");
+    family
+}
+
+#[test]
+fn going_back_for_a_new_value_keeps_what_a_refusal_has_marked_or_counted() {
+    for director in [
+        "xor g -> d [= seen = true], pay default\nuser d who=dan -> pay",
+        "xor g -> d\nuser d who=dan +autoSkip==seen~!=~true -> pay",
+    ] {
+        let mut family = reworked(SEEN, &format!("flow t -> fix\n{director}\n{PAY}"));
+        family.caller("complete m user=max");
+        assert_eq!(family.state(), "d");
+    }
+    let limit = "flow t -> l\nxor l -> no [= rounds >= 2], fix default\nend no outcome=no rejected
+        xor g -> pay\njob pay pays=true -> e\nend e outcome=paid";
+    let mut family = reworked(ROUNDS, limit);
+    family.caller("complete m user=max decision=reject");
+    assert_eq!(family.state(), "rejected no");
+}
+
+#[test]
+fn it_takes_back_a_mark_that_only_spares_people() {
+    let auditor = "xor g -> pay [= seen = true], d default\nuser d who=dan -> pay";
+    let mut family = reworked(SEEN, &format!("flow t -> fix\n{auditor}\n{PAY}"));
+    family.caller("complete m user=max");
+    assert_eq!(family.state(), "d");
+}
