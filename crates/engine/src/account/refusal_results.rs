@@ -5,44 +5,50 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind};
-use expr::Value;
+use expr::{Decimal, Value};
 
 use super::{Point, calls, can_approve, choices, interrupted, still_to_come, way};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate;
+use crate::data::{computed, evaluate};
 use crate::element;
 use crate::flow::route;
 use crate::instance::{Instance, Visit};
 
-/// True for a variable that one of the visits to be undone has set because of a refusal, unless it would only spare
-/// people whom its value from `before` asks.
+/// True for a variable that one of the visits to be undone has set because of a refusal: a count, unless that only spares
+/// people, or a constant that asks further people. Anything else may be an amount that the next refusal computes again.
 pub(crate) fn stays(
     ctx: &Ctx<'_>,
     undone: &[&Visit],
     name: &Arc<str>,
     before: Option<&Value>,
 ) -> bool {
-    let makers = undone.iter().filter(|it| calls::computes(ctx, ctx.model, it.element, name));
-    let last = makers.max_by_key(|it| it.gave);
-    if !ctx.state().account().has_refusal()
-        || !last.is_some_and(|it| follows_refusal(ctx, undone, it))
-    {
+    let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
+    if !state.account().has_refusal() {
         return false;
     }
+    let makers = undone.iter().filter(|it| calls::computes(ctx, ctx.model, it.element, name));
+    let last = makers.clone().max_by_key(|it| it.gave);
+    let Some(last) = last.filter(|it| follows_refusal(ctx, undone, it)) else { return false };
     let then = Variables::from([(name.clone(), before.cloned().unwrap_or(Value::Null))]);
-    let readers = ctx.model.made_of(name).into_iter().flat_map(|it| ctx.model.choosing_by(&it));
-    let (mut spares, mut asks) = (false, false);
-    for reader in readers {
+    let (mut spares, mut added) = (false, Vec::new());
+    for reader in ctx.model.made_of(name).iter().flat_map(|it| ctx.model.choosing_by(it)) {
         if let [Some(old), Some(new)] =
             [&then, &Variables::new()].map(|it| hurdles(ctx, reader, it))
         {
             spares |= !old.is_subset(&new);
-            asks |= !new.is_subset(&old);
+            added.extend(new.difference(&old).map(|it| it.0));
         }
     }
-    asks || !spares
+    let first = if let Some(Value::Number(it)) = before { *it } else { Decimal::ZERO };
+    let counted = first.checked_add(makers.count().into()).ok().map(Value::Number);
+    if ctx.model.builds_on(name) && state.variable(root, name) == counted.as_ref() {
+        return !spares || !added.is_empty();
+    }
+    let anew = computed::anew(ctx, root, last.element, &Variables::new());
+    anew.is_some_and(|it| it.read.is_empty())
+        && added.iter().any(|it| way::is_decision(ctx.element(*it)))
 }
 
 /// True if lines or an event have led from the last decision before a visit straight to it, and that is a refusal.

@@ -201,11 +201,28 @@ fn names_item(ctx: &Ctx<'_>, name: &str) -> bool {
     paths.any(|it| it.split('.').next() == Some(name))
 }
 
-/// The flags and counts that have changed, as they were at each step before a refusal. If a guard has refused the same
-/// values, whatever people have changed is among them. The newer decisions of others are not.
+/// True for the index of a loop over items: it names what is paid, or is counted on whether or not the work behind a node
+/// is done.
+fn picks_item(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let (definition, from) = (ctx.model.definition(), Point::Out(node));
+    let behind = way::straight_on(definition, from).into_iter().map(Point::element);
+    let mut work = behind.filter(|it| *it != node && has_effect(ctx.element(*it)));
+    let counts_on = |work| {
+        ctx.model.building_on(name).iter().map(|it| Point::In(it.0)).any(|step| {
+            way::straight_on(definition, Point::Out(work)).contains(&step)
+                && way::can_reach(definition, [from], Some(work)).contains(&step)
+        })
+    };
+    names_item(ctx, name) || work.any(counts_on)
+}
+
+/// The flags and counts that have changed, as they were at each step before a refusal. If the guard of a payment has refused
+/// the same values, whatever people have changed is among them. The newer decisions of others are not.
 fn leftovers(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
     let state = ctx.state();
-    let is_same = choices::is_guard(ctx, word.node) && !is_new_request(ctx, word, branch);
+    let is_same = choices::is_guard(ctx, word.node)
+        && calls::has_payment_behind(ctx, word.node)
+        && !is_new_request(ctx, word, branch);
     let is_decided_anew = |name: &str| {
         let by_others = |it: &Transition| {
             (word.at + 1..=state.changed_at(name)).contains(&it.revision) && !is_hers(ctx, it)
@@ -222,7 +239,7 @@ fn leftovers(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
     let is_left = |it: &rests::Changed| {
         let is_of_file = || {
             objections::is_bookkeeping(ctx, branch, &it.name)
-                && !names_item(ctx, &it.name)
+                && !picks_item(ctx, word.node, &it.name)
                 && !is_answer(&it.name)
         };
         !is_decided_anew(&it.name)

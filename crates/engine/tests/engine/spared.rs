@@ -205,3 +205,24 @@ fn it_takes_back_a_mark_that_only_spares_people() {
     family.caller("complete m user=max");
     assert_eq!(family.state(), "d");
 }
+
+#[test]
+fn it_takes_back_an_amount_and_a_status_that_a_refusal_has_set() {
+    let lines = "flow t -> fix\nxor g -> no [= share = 50], pay default\nend no outcome=no rejected
+        job pay pays=true -> e\nend e outcome=paid";
+    for script in ["eval t do==amount/2 result=share", "eval t do==50 result=share"] {
+        let mut family = reworked(script, lines);
+        family.caller("complete m user=max");
+        assert_eq!(family.state(), "pay", "{script}");
+    }
+}
+
+#[test]
+fn the_next_item_of_a_loop_needs_nobody_who_has_refused_another() {
+    let model = "start s -> x\nxor x -> a [= i = 1], pay default\nuser a who=cfo +guarded=bills -> y
+        xor y -> k [= decision = \"reject\"], pay default\njob pay -> k\neval k do==i+1 result=i -> z
+        xor z -> x [= i <= 2], e default\nend e";
+    let mut family = Family::of(model, IDLE);
+    family.caller("start by=ines $i=1 $bills=[5000,10]; complete a user=cfo decision=reject");
+    assert_eq!(family.state(), "pay");
+}
