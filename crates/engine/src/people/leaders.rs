@@ -183,16 +183,28 @@ pub(super) fn next_decides(leaver: &str, next: &str) -> String {
 /// Why a chain lacks the leader who is meant. Nothing is owed only if it ends at the head of the company.
 fn too_short(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
     let (end, last) = (end_of(directory, person, chain), chain.last().copied().unwrap_or(person));
-    let is_open = !end.forbids_pass() && !has_head(directory, person, chain);
-    let other = is_open.then(|| other_top(directory, last)).flatten();
-    other.map_or(end, |it| {
+    if end.forbids_pass() || own_leader(directory, last) == Some(last) {
+        return end;
+    }
+    if directory.leader_of(last).is_some() {
+        return circle(last);
+    }
+    other_top(directory, last).map_or(end, |it| {
         wrong_leader(&format!("{last} has no leader, but the head of the company may be {it}"))
     })
 }
 
-/// True if one of these people is their own leader. That marks the head of the company.
-fn has_head(directory: &Directory, person: &str, chain: &[&str]) -> bool {
-    chain.iter().chain([&person]).any(|it| own_leader(directory, it) == Some(it))
+/// True for somebody who is their own leader, or who has none entered and leads a top department.
+fn may_be_head(directory: &Directory, person: &str) -> bool {
+    let mut tops = directory.departments.values().filter(|it| it.parent.is_none());
+    match own_leader(directory, person) {
+        Some(leader) => leader == person,
+        None => tops.any(|it| it.leader.as_deref() == Some(person)),
+    }
+}
+
+fn circle(last: &str) -> Gap {
+    wrong_leader(&format!("the leaders above {last} form a circle"))
 }
 
 /// The leader who is entered for a person, and does not follow from a department.
@@ -236,8 +248,9 @@ fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
         let words = format!("the directory does not know {last}, nor a leader above");
         return Gap::new(GapKind::Lost, words);
     };
-    if directory.leader_of(last).is_some() && !has_head(directory, person, chain) {
-        return wrong_leader(&format!("the leaders above {last} form a circle"));
+    let has_head = || chain.iter().chain([&person]).any(|it| may_be_head(directory, it));
+    if directory.leader_of(last).is_some() && !has_head() {
+        return circle(last);
     }
     let of_people = directory.people.iter().filter(|it| it.0 != last).map(|it| &it.1.leader);
     let mut leaders = directory.departments.values().map(|it| &it.leader).chain(of_people);

@@ -362,3 +362,16 @@ fn nobody_knows_the_managers_above_one_who_was_removed() {
         says(&started(&format!("{rules} +mode=all"), &acts), "finished Completed");
     }
 }
+
+#[test]
+fn only_the_head_of_the_company_ends_a_chain() {
+    let company =
+        "department all leader=ceo; department team parent=all leader=bob; person ines dept=team";
+    let member = format!("{company}; person bob dept=team; person ceo dept=team; start by=ines");
+    let acts = format!("{member}; complete a user=bob; complete a user=ceo");
+    says(&started("who.leadersUpTo=top +mode=all", &acts), "finished Completed");
+    let two_tops = format!(
+        "{company}; person bob dept=team leader=bob; person ceo dept=all; person zed; person yan leader=zed; start by=ines"
+    );
+    says(&started("who.leader=3 +onEmpty=pass", &two_tops), "NO_PARTICIPANT");
+}
