@@ -319,7 +319,7 @@ pub(super) fn was_answered(ctx: &Ctx<'_>, name: &str) -> bool {
 }
 
 /// True if the flow has gone past a guard behind a worker, and a variable got its first value too late: behind that
-/// guard, or after another had opened. The worker has then answered for a request that lacked it.
+/// guard of a payment, or after another had opened. The worker has then answered for a request that lacked it.
 fn was_awaited(ctx: &Ctx<'_>, worker: &Visit, name: &str) -> bool {
     let (state, entered) = (ctx.state(), ctx.state().changed_at(name));
     let behind = |from| can_reach(ctx.model.definition(), [Point::Out(from)], Some(worker.element));
@@ -339,11 +339,12 @@ fn was_awaited(ctx: &Ctx<'_>, worker: &Visit, name: &str) -> bool {
             || (rests::may_guard_all(rules, name) && rests::is_field_of_start(ctx.model, name))
     }));
     let mut openings = guards.iter().filter_map(|it| state.account().opening(*it));
-    let by = if openings.any(|it| it.at < entered) { u64::MAX } else { entered };
+    let has_opened = openings.any(|it| it.at < entered);
     guards.iter().any(|task| {
         state.visits(*task) == 0
             && behind(worker.element).contains(&Point::In(*task))
-            && is_passed(*task, by)
+            && (has_opened || calls::has_payment_behind(ctx, *task))
+            && is_passed(*task, if has_opened { u64::MAX } else { entered })
     })
 }
 
