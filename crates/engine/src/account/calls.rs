@@ -45,7 +45,7 @@ pub(crate) use results::{
     made_of, records_work,
 };
 use results::{elements, is_any_reached};
-pub(super) use thresholds::would_ask_others;
+pub(super) use thresholds::{turns_below, would_ask_others};
 pub(super) use unasked::is_guarded_by_callers;
 pub(super) use withheld::withheld;
 

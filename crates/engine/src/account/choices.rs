@@ -86,9 +86,10 @@ fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     }
     let state = ctx.state();
     let is_by_submit = |name: &Arc<str>| {
-        let changes = state.account().changes_since(visit.gave);
-        let mut submits = changes.filter(|it| it.writer.as_ref().is_some_and(|it| it.is_submit));
-        submits.any(|it| it.before.iter().any(|it| it.0 == *name))
+        let mut changes = state.account().changes_since(visit.gave);
+        changes.any(|it| {
+            it.before.iter().any(|it| it.0 == *name) && rests::is_submitted(ctx, it, name)
+        })
     };
     let left_out = LeftOut::by_lines(ctx, visit, &would_take_now(ctx, branch, visit, &seen));
     let for_any = left_out.feeds_guard || left_out.guards_result(ctx);

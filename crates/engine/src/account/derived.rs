@@ -62,10 +62,9 @@ pub(super) fn outdated(ctx: &Ctx<'_>, spots: &[Spot]) -> Vec<Entry> {
 fn followed(ctx: &Ctx<'_>) -> BTreeSet<Arc<str>> {
     let (state, mut found) = (ctx.state(), BTreeMap::new());
     for change in state.account().changes_since(0) {
-        let is_by_submit = change.writer.as_ref().is_some_and(|it| it.is_submit);
         let counts = |it: &&(Arc<str>, _)| Option::is_some(&it.1) || is_expected(ctx, &it.0);
         for (name, _) in change.before.iter().filter(counts) {
-            *found.entry(name.clone()).or_insert(false) |= is_by_submit;
+            *found.entry(name.clone()).or_insert(false) |= rests::is_submitted(ctx, change, name);
         }
     }
     let may_call_any = |it| {
@@ -322,7 +321,8 @@ impl<'w, 'a> Walk<'w, 'a> {
             {
                 let value = state.variable(branch, &it.name).cloned().unwrap_or(Value::Null);
                 seen.make_way(&it.name, since);
-                seen.add_source(it.name, it.is_by_submit, step.number, value);
+                let is_by_submit = it.is_submitted(self.ctx);
+                seen.add_source(it.name, is_by_submit, step.number, value);
             }
         }
         for (name, value) in copies::changed_and_gone(self.ctx, step.spot, since) {
@@ -559,6 +559,7 @@ fn left_at(state: &Instance, visit: &Visit) -> u64 {
 
 /// The revision at which the token came to a visit.
 pub(super) fn entered_at(state: &Instance, mut spot: Spot) -> u64 {
+    let own = spot.visit(state).gave;
     loop {
         let (branch, visit) = (state.branch(spot.branch), spot.visit(state));
         let before = spot.index.checked_sub(1).map(|it| &branch.path[it]);
@@ -571,7 +572,8 @@ pub(super) fn entered_at(state: &Instance, mut spot: Spot) -> u64 {
         let Some(branch) = parent else { return visit.gave };
         spot = Spot { branch, index };
         if region.activity.is_none() {
-            return spot.visit(state).gave;
+            // A branch that a return has kept is older than its fork.
+            return spot.visit(state).gave.min(own);
         }
     }
 }

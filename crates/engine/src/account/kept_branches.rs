@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
+use super::choices::{self, LeftOut};
 use super::{Entry, Point, calls, can_reach, has_effect, rests, way};
 use crate::back::Spot;
 use crate::command::Variables;
@@ -154,6 +155,9 @@ fn missed_at(ctx: &Ctx<'_>, spot: Spot) -> Option<Vec<Arc<str>>> {
         let done = visit.done.as_deref();
         let was_skipped = done.is_some_and(|it| it.automatic == Some(Automatic::Skipped));
         rests::of_choice_among(ctx, spot.branch, node, since, was_skipped, &is_new)
+    } else if !visit.called.is_empty() || visit.decision.is_some() {
+        let new = changed.iter().filter(|it| is_new(it)).map(|it| it.name.clone());
+        would_ask_others(ctx, spot, new.collect())
     } else {
         let old = changed
             .iter()
@@ -167,4 +171,19 @@ fn missed_at(ctx: &Ctx<'_>, spot: Spot) -> Option<Vec<Arc<str>>> {
         old.into_keys().filter(|it| differs && now.read.contains(it)).collect()
     };
     Some(names).filter(|it| !it.is_empty())
+}
+
+/// Those of some variables for which the lines or the call of a visit would now refuse, or ask other people.
+fn would_ask_others(ctx: &Ctx<'_>, spot: Spot, mut names: Vec<Arc<str>>) -> Vec<Arc<str>> {
+    let visit = spot.visit(ctx.state());
+    let now = choices::inputs_now(ctx, spot.branch, visit).1;
+    let others = choices::would_take(ctx, spot.branch, visit, Some(&now));
+    let left_out = LeftOut::by_lines(ctx, visit, &others);
+    let is_turned =
+        left_out.refuses() || left_out.near().iter().any(|it| choices::is_approver(ctx, *it));
+    names.retain(|name| {
+        (is_turned && choices::read_at(ctx, visit.element).any(|it| it == name))
+            || calls::turns_below(ctx, visit, name, ctx.state().variable(spot.branch, name))
+    });
+    names
 }

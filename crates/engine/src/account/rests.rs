@@ -17,6 +17,7 @@ use std::sync::Arc;
 use bpmn::{Approval, ElementIndex, ElementKind, FieldAccess, ServiceTask};
 use expr::Value;
 
+pub(super) use self::comparison::is_submitted;
 pub(crate) use self::comparison::{Changed, changed};
 pub(crate) use self::guarded::guards;
 pub(super) use self::guarded::{
@@ -101,7 +102,7 @@ pub(crate) fn of_choice(
             && choices::is_guarded_here_or_above(ctx, name)
     };
     let counts = |it: &Changed| {
-        it.is_by_submit || guards_source_of(ctx, node, &it.name) || is_threshold(&it.name)
+        it.is_submitted(ctx) || guards_source_of(ctx, node, &it.name) || is_threshold(&it.name)
     };
     let mut names = of_choice_among(ctx, branch, node, since, was_skipped, &counts);
     if !was_skipped {
@@ -187,7 +188,7 @@ fn of_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     changed.retain(|it| {
         may_differ
             && ctx.model.read_by(skip).any(|name| *name == it.name)
-            && choices::LeftOut::of(node).is_concerned(ctx, &it.name, Some(it.is_by_submit))
+            && choices::LeftOut::of(node).is_concerned(ctx, &it.name, Some(it.is_submitted(ctx)))
     });
     changed.into_iter().map(|it| it.name).collect()
 }
@@ -302,7 +303,10 @@ fn of_empty_node(
         return Vec::new();
     }
     let changed = changed(ctx.state(), branch, done.revision.max(waived), 0).into_iter();
-    changed.filter(|it| it.is_by_submit && guards(ctx, node, &it.name)).map(|it| it.name).collect()
+    changed
+        .filter(|it| it.is_submitted(ctx) && guards(ctx, node, &it.name))
+        .map(|it| it.name)
+        .collect()
 }
 
 /// The guarded variables that people saw or sent as the task's own, and that have not come to the process.
@@ -341,7 +345,7 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
     let is_whole = !visit.called.is_empty() || is_at(state, branch, node);
     let concerns = |it: &Changed| {
         called::had_approved(ctx, visit, &it.name)
-            || (is_whole && calls::rests_on(ctx, node, &it.name, it.is_by_submit))
+            || (is_whole && calls::rests_on(ctx, node, &it.name, it.is_submitted(ctx)))
             || (is_whole && called::was_approved_in_another_process(ctx, node, &it.name))
     };
     // What was not there before counts if it is expected, and has not set it itself.
@@ -356,10 +360,13 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
     changed.append(&mut later);
     changed.retain(|it| {
         let is_of_others = is_later(it) || is_at(state, branch, node);
-        let was_there = it.was_set() || (is_of_others && calls::expects(ctx, node, &it.name));
+        let is_expected = || {
+            calls::expects(ctx, node, &it.name)
+                || (it.is_submitted(ctx) && calls::rests_on(ctx, node, &it.name, false))
+        };
+        let was_there = it.was_set() || (is_of_others && is_expected());
         (was_there && concerns(it))
-            || ((it.was_set() || is_of_others)
-                && calls::would_ask_others(ctx, branch, visit, &it.name))
+            || ((it.was_set() || is_of_others) && calls::would_ask_others(ctx, branch, visit, it))
             || (is_later(it) && calls::hands_back_guarded(ctx, visit, &it.name))
     });
     // A new call must not come before the news that this one was refused.

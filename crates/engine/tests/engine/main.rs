@@ -22,6 +22,7 @@ mod invoice_lines;
 mod mixed_results;
 mod paid_once_more;
 mod same_request;
+mod second_submits;
 mod spared;
 mod silence;
 mod listened_copies;

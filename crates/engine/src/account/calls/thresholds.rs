@@ -5,6 +5,7 @@ use expr::Value;
 
 use super::{handed, has_payment_behind, outer_name};
 use crate::account::choices::{self, LeftOut};
+use crate::account::rests::Changed;
 use crate::account::{called, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
@@ -13,22 +14,30 @@ use crate::data::{computed, evaluate};
 use crate::instance::Visit;
 use crate::key::LocalId;
 
-/// True if the ended instances of a call may have asked other approvers with the present value of a guarded variable.
+/// True if the ended instances of a call may have asked other approvers with a value that a new submit has
+/// changed, or with a guarded one before a payment.
 pub(in crate::account) fn would_ask_others(
     ctx: &Ctx<'_>,
     branch: LocalId,
     visit: &Visit,
-    name: &str,
+    changed: &Changed,
 ) -> bool {
+    let name = &*changed.name;
     let now = ctx.state().variable(branch, name).unwrap_or(&Value::Null);
     !visit.called.is_empty()
-        && has_payment_behind(ctx, visit.element)
-        && choices::is_guarded_here_or_above(ctx, name)
+        && (changed.is_submitted(ctx)
+            || (has_payment_behind(ctx, visit.element)
+                && choices::is_guarded_here_or_above(ctx, name)))
         && turns_below(ctx, visit, name, Some(now))
 }
 
-/// `value` is None if nobody knows what a mapping would make of it.
-fn turns_below(ctx: &Ctx<'_>, visit: &Visit, name: &str, value: Option<&Value>) -> bool {
+/// True if they may with a value of a variable. That is None if nobody knows what a mapping would make of it.
+pub(in crate::account) fn turns_below(
+    ctx: &Ctx<'_>,
+    visit: &Visit,
+    name: &str,
+    value: Option<&Value>,
+) -> bool {
     let turns = |there: &Ctx<'_>, own: &String| {
         let value = value.filter(|_| outer_name(ctx.model, visit.element, own) == Some(name));
         turns_in(there, own, value)

@@ -6,7 +6,7 @@ use expr::Value;
 
 use crate::account::{called, locals};
 use crate::ctx::Ctx;
-use crate::instance::{DECISION, Instance, kept};
+use crate::instance::{Change, DECISION, Instance, kept};
 use crate::key::LocalId;
 
 /// A variable that has another value now than at an earlier revision.
@@ -48,6 +48,13 @@ impl Changed {
     pub(crate) fn was_set(&self) -> bool {
         self.then.is_some()
     }
+}
+
+/// True if a change of a variable came with a new submit, here or in a called instance.
+pub(in crate::account) fn is_submitted(ctx: &Ctx<'_>, change: &Change, name: &str) -> bool {
+    change.writer.as_ref().is_some_and(|it| {
+        it.is_submit || (it.person.is_empty() && called::was_submitted_in(ctx, it.vote, name))
+    })
 }
 
 /// The variables that a branch sees with other values than at a revision. What the vote `own`

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use bpmn::{Approval, ElementIndex, Mapping};
 
 use super::offered::offered_by_callers;
-use super::{is_field_of_draft, is_field_of_start};
+use super::{is_field_of_draft, is_field_of_start, is_submitted};
 use crate::account::words::EVERY;
 use crate::account::{Point, by_people, called, calls, can_reach, choices, locals};
 use crate::back::rules_of;
@@ -92,7 +92,7 @@ fn is_of_start(ctx: &Ctx<'_>, name: &str) -> bool {
     let mut writes =
         changes.filter_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?))).peekable();
     writes.peek().is_none_or(|(_, (_, then))| then.is_some())
-        || writes.any(|it| it.0.writer.as_ref().is_some_and(|it| it.is_submit))
+        || writes.any(|it| is_submitted(ctx, it.0, name))
 }
 
 /// True if a variable had a value when a node opened or was decided, and a person has entered one at any time, as a

@@ -1,0 +1,95 @@
+//! A new submit, and what workers answer behind it, reach the branches that a return has kept, and cross calls.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+
+const PAY: &str = "job pay pays=true -> e\nend e outcome=paid";
+const ABROAD: &str = "xor x -> f [= abroad = true], z default\nuser f who=cfo +guarded=amount -> z";
+
+fn start(caller: &str, called: &str) -> Family {
+    let mut family = Family::of(&caller.replace("CALL", CALL), called);
+    family.members[0].may_stop = true;
+    family.caller("start by=ines $amount=100 $abroad=false $owner=ann $owners=[\"ann\"]");
+    family
+}
+
+const CALL: &str = "<callActivity id='x'><extensionElements><zeebe:calledElement processId='child'/>\
+    </extensionElements></callActivity>\nflow x";
+
+/// The draft and the steps `before` lead to a fork. Law can return from one branch, and keeps the other, from `x` to `z`.
+fn forked(before: &str, kept: &str, called: &str) -> Family {
+    let mut family = start(
+        &format!(
+            "start s -> d\nuser d who.initiator=true -> {before}\nand k -> x, l\n{kept}\nxor z -> j
+            user l who=law +guarded=amount back.outOfParallel=true back.siblings=keep -> j\nand j -> pay\n{PAY}"
+        ),
+        called,
+    );
+    family.caller("complete d user=ines");
+    family
+}
+
+#[test]
+fn a_kept_branch_rests_on_no_old_answer_of_a_worker() {
+    let called = format!("start s -> x\n{ABROAD}\nend z");
+    let refuses = "xor x -> no [= abroad], z default\nend no outcome=no rejected terminate";
+    for kept in [ABROAD, "CALL -> z", refuses] {
+        for (answer, wanted) in [("true", "still rests on the old abroad"), ("false", "pay")] {
+            let mut family = forked("b\njob b -> k", kept, &called);
+            family.caller("complete-job b $abroad=false; return l user=law to=initiator");
+            family.caller(&format!("complete d user=ines; complete-job b $abroad={answer}"));
+            family.caller("complete l user=law");
+            assert!(family.state().contains(wanted), "{kept}: {}", family.state());
+        }
+    }
+}
+
+#[test]
+fn a_new_submit_reaches_the_choices_and_the_star_of_a_kept_call() {
+    for (inner, change) in [
+        (format!("user m who=ann +guarded=amount -> x\n{ABROAD}"), "$abroad=true"),
+        ("user m who==owner +guarded=amount -> z".to_owned(), "$owner=bob"),
+        ("user m who=ann +guarded=* -> z".to_owned(), "$fee=9000"),
+    ] {
+        for (change, wanted) in [(change, "x, j"), ("", "pay")] {
+            let mut family = forked("k", "CALL -> z", &format!("start s -> m\n{inner}\nend z"));
+            family.child("complete m user=ann");
+            family
+                .caller(&format!("return l user=law to=initiator; complete d user=ines {change}"));
+            family.caller("complete l user=law");
+            assert_eq!(family.state(), wanted, "{inner}");
+        }
+    }
+}
+
+#[test]
+fn kept_runs_follow_a_new_list() {
+    let runs = "sub x -> z {\n<multiInstanceLoopCharacteristics camunda:collection='owners' camunda:elementVariable='it'/>
+        start xs -> m\nuser m who==it +guarded=amount -> xe\nend xe\n}";
+    for (change, is_paid) in [("$owners=[\"ann\",\"bob\"]", false), ("$note=x", true)] {
+        let mut family = forked("k", runs, IDLE);
+        family.caller("complete m user=ann; return l user=law to=initiator");
+        family.caller(&format!("complete d user=ines {change}; complete l user=law"));
+        assert_eq!(family.state() == "pay", is_paid, "{}", family.state());
+    }
+}
+
+#[test]
+fn a_new_submit_in_a_call_counts_for_its_caller() {
+    let called = "start s -> d\nuser d who.initiator=true -> l\nuser l who=law -> e\nend e";
+    let threshold = "xor g -> m [= abroad], x default\nuser m who=cfo +guarded=amount -> x";
+    for (first, before, change) in
+        [("m", "user m who=cfo +guarded=* -> x", "$fee=9000"), ("g", threshold, "$abroad=true")]
+    {
+        for (change, wanted) in [(change, "m"), ("", "pay")] {
+            let mut family =
+                start(&format!("start s -> {first}\n{before}\nCALL -> pay\n{PAY}"), called);
+            if first == "m" {
+                family.caller("complete m user=cfo");
+            }
+            family.child("complete d user=ines; return l user=law to=d");
+            family.child(&format!("complete d user=ines {change}; complete l user=law"));
+            assert_eq!(family.state(), wanted, "{before}");
+        }
+    }
+}
