@@ -355,9 +355,13 @@ fn a_worker_that_looks_up_an_approver_who_guards_nothing_keeps_no_value_from_cha
 fn an_answer_spares_no_guard_of_a_value_that_is_first_entered_behind_it() {
     let behind = "xor x -> g [= eur > 1000], b default\nuser g who=cfo +guarded=freight -> b\nuser b who=bob -> m";
     let before = "user x who=bob -> y\nxor y -> g [= eur > 1000], m default\nuser g who=cfo +guarded=freight -> m";
-    for (between, task, is_refused) in [(behind, "b", true), (before, "x", false)] {
+    for (between, task, work, is_refused) in [
+        (behind, "b", "pays=true", true),
+        (before, "x", "pays=true", false),
+        (behind, "b", "", false),
+    ] {
         let text = format!(
-            "start s -> k\njob k -> x\n{between}\nuser m who=max +guarded=freight -> e\nend e"
+            "start s -> k\njob k -> x\n{between}\nuser m who=max +guarded=freight -> w\njob w {work} -> e\nend e"
         );
         let mut family = Family::start(&text, IDLE);
         family.caller("complete-job k $eur=90");
