@@ -93,3 +93,21 @@ fn a_new_submit_in_a_call_counts_for_its_caller() {
         }
     }
 }
+
+#[test]
+fn a_star_covers_what_she_adds_in_any_drawn_rework() {
+    for who in ["assignee=ines", "who.initiator=true"] {
+        for line in ["", "rework"] {
+            for (change, wanted) in [("$fee=9000", "m"), ("", "l")] {
+                let model = format!(
+                    "start s -> m\nuser m who=max +guarded=* -> l\nuser l who=law -> g
+                    xor g -> r [= decision = \"reject\"], pay default\nuser r {who} -> l {line}\n{PAY}"
+                );
+                let mut family = Family::start(&model, IDLE);
+                family.caller("complete m user=max; complete l user=law decision=reject");
+                family.caller(&format!("complete r user=ines {change}"));
+                assert_eq!(family.state(), wanted, "{who} {line}");
+            }
+        }
+    }
+}

@@ -11,7 +11,7 @@ use crate::account::{Point, by_people, called, calls, can_reach, choices, locals
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{Change, DECISION, Holder, Instance, Transition, Visit};
+use crate::instance::{Change, DECISION, Holder, Instance, Transition};
 use crate::key::Key;
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
@@ -160,14 +160,17 @@ fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
                 && !ctx.model.stands_for_decisions(name))
     };
     let Some((request, sent)) = sent.filter(|_| counts()) else { return false };
-    let visits = ctx.state().visits_that_stand();
-    let visits = || visits.iter().map(|it| it.1).filter(|it| it.gave <= sent);
-    let is_hers = |it: &&Visit| request.tasks.contains_key(&it.element);
-    let was_asked = |it: &&Visit| !is_hers(it) && (it.done.is_some() || !it.called.is_empty());
-    visits().filter(is_hers).filter(|it| it.left == 0 || sent <= it.left).any(|rework| {
-        let ahead = can_reach(ctx.model.definition(), [Point::Out(rework.element)], None);
-        visits().filter(was_asked).any(|it| ahead.contains(&Point::In(it.element)))
-    })
+    // A line with `rework` has taken its round off the way, so the votes tell where people were asked.
+    let visits = Vec::from_iter(ctx.state().visits_that_stand().into_iter().map(|it| it.1));
+    let standing = visits.iter().flat_map(|it| &it.decided).map(AsRef::as_ref);
+    let votes = standing.chain(ctx.state().decisions()).filter(|it| it.revision <= sent);
+    let is_hers = |node: &ElementIndex| request.tasks.contains_key(node);
+    let rework = votes.clone().max_by_key(|it| it.revision).map(|it| it.element).filter(is_hers);
+    let ahead = can_reach(ctx.model.definition(), rework.map(Point::Out), None);
+    let passed =
+        visits.iter().filter(|it| it.gave <= sent && (it.done.is_some() || !it.called.is_empty()));
+    let mut asked = votes.map(|it| it.element).chain(passed.map(|it| it.element));
+    asked.any(|it| !is_hers(&it) && ahead.contains(&Point::In(it)))
 }
 
 /// True if a node guards a variable, or a field that it is calculated from.
