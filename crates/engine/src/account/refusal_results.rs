@@ -17,7 +17,7 @@ use crate::flow::route;
 use crate::instance::{Instance, Visit};
 
 /// True for a variable that one of the visits to be undone has set because of a refusal: a count, unless that only spares
-/// people, or a constant that asks further people. Anything else may be an amount that the next refusal computes again.
+/// people, or a constant that only adds people. Anything else may be an amount that the next refusal computes again.
 pub(crate) fn stays(
     ctx: &Ctx<'_>,
     undone: &[&Visit],
@@ -33,12 +33,19 @@ pub(crate) fn stays(
     let Some(last) = last.filter(|it| follows_refusal(ctx, undone, it)) else { return false };
     let then = Variables::from([(name.clone(), before.cloned().unwrap_or(Value::Null))]);
     let (mut spares, mut added) = (false, Vec::new());
-    for reader in ctx.model.made_of(name).iter().flat_map(|it| ctx.model.choosing_by(it)) {
-        if let [Some(old), Some(new)] =
-            [&then, &Variables::new()].map(|it| hurdles(ctx, reader, it))
-        {
-            spares |= !old.is_subset(&new);
-            added.extend(new.difference(&old).map(|it| it.0));
+    let made = ctx.model.made_of(name);
+    // Nobody knows whether a participant's expression or a called process would ask more people or others.
+    if choices::all(ctx).any(|at| made.iter().any(|it| calls::is_named_by_called(ctx, at, it))) {
+        return false;
+    }
+    for reader in made.iter().flat_map(|it| ctx.model.choosing_by(it)) {
+        match [&then, &Variables::new()].map(|it| hurdles(ctx, reader, it)) {
+            [Some(old), Some(new)] => {
+                spares |= !old.is_subset(&new);
+                added.extend(new.difference(&old).map(|it| it.0));
+            }
+            _ if way::is_decision(ctx.element(reader)) => return false,
+            _ => {}
         }
     }
     let first = if let Some(Value::Number(it)) = before { *it } else { Decimal::ZERO };
@@ -47,7 +54,8 @@ pub(crate) fn stays(
         return !spares || !added.is_empty();
     }
     let anew = computed::anew(ctx, root, last.element, &Variables::new());
-    anew.is_some_and(|it| it.read.is_empty())
+    !spares
+        && anew.is_some_and(|it| it.read.is_empty())
         && added.iter().any(|it| way::is_decision(ctx.element(*it)))
 }
 

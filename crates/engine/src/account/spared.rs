@@ -201,8 +201,8 @@ fn names_item(ctx: &Ctx<'_>, name: &str) -> bool {
     paths.any(|it| it.split('.').next() == Some(name))
 }
 
-/// True for the index of a loop over items: it names what is paid, or is counted on whether or not the work behind a node
-/// is done.
+/// True for the index of a loop over items: it names what is paid, or it picks from a list and is counted on whether or
+/// not the work behind a node is done.
 fn picks_item(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let (definition, from) = (ctx.model.definition(), Point::Out(node));
     let behind = way::straight_on(definition, from).into_iter().map(Point::element);
@@ -213,7 +213,16 @@ fn picks_item(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
                 && way::can_reach(definition, [from], Some(work)).contains(&step)
         })
     };
-    names_item(ctx, name) || work.any(counts_on)
+    let is_list = |it: &Arc<str>| {
+        matches!(ctx.state().variable(Instance::ROOT_BRANCH, it), Some(Value::List(_)))
+    };
+    let is_read_with_list = |at| {
+        choices::read_at(ctx, at).any(|it| &**it == name) && choices::read_at(ctx, at).any(is_list)
+    };
+    let is_item = |it: &String| names_item(ctx, it) || choices::concerns(ctx, node, it, false);
+    let is_index =
+        || ctx.model.made_of(name).iter().any(is_item) || choices::all(ctx).any(is_read_with_list);
+    names_item(ctx, name) || (work.any(counts_on) && is_index())
 }
 
 /// The flags and counts that have changed, as they were at each step before a refusal. If the guard of a payment has refused

@@ -221,8 +221,16 @@ fn it_takes_back_an_amount_and_a_status_that_a_refusal_has_set() {
 fn the_next_item_of_a_loop_needs_nobody_who_has_refused_another() {
     let model = "start s -> x\nxor x -> a [= i = 1], pay default\nuser a who=cfo +guarded=bills -> y
         xor y -> k [= decision = \"reject\"], pay default\njob pay -> k\neval k do==i+1 result=i -> z
-        xor z -> x [= i <= 2], e default\nend e";
+        xor z -> x [= i <= count(bills)], e default\nend e";
     let mut family = Family::of(model, IDLE);
     family.caller("start by=ines $i=1 $bills=[5000,10]; complete a user=cfo decision=reject");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_count_of_refusals_names_nobody_else_for_a_new_value() {
+    let named = "flow t -> fix\nxor g -> d\nuser d who==if~rounds~=~null~then~\"cfo\"~else~\"clerk\" -> pay";
+    let mut family = reworked(ROUNDS, &format!("{named}\n{PAY}"));
+    family.caller("complete m user=max; complete d user=cfo");
     assert_eq!(family.state(), "pay");
 }
