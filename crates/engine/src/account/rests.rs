@@ -343,9 +343,12 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
     let since =
         if visit.called.is_empty() || is_waived { opened_at } else { opened_at.min(visit.gave) };
     let is_whole = !visit.called.is_empty() || is_at(state, branch, node);
+    // A new submit in another call repeats no work for people who guard nothing.
+    let is_submitted =
+        |it: &Changed| it.is_by_submit || (it.is_submitted(ctx) && !calls::sends(ctx, node));
     let concerns = |it: &Changed| {
         called::had_approved(ctx, visit, &it.name)
-            || (is_whole && calls::rests_on(ctx, node, &it.name, it.is_submitted(ctx)))
+            || (is_whole && calls::rests_on(ctx, node, &it.name, is_submitted(it)))
             || (is_whole && called::was_approved_in_another_process(ctx, node, &it.name))
     };
     // What was not there before counts if it is expected, and has not set it itself.

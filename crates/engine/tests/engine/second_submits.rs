@@ -111,3 +111,25 @@ fn a_star_covers_what_she_adds_in_any_drawn_rework() {
         }
     }
 }
+
+#[test]
+fn her_receipt_on_the_first_pass_is_no_rework() {
+    let model = format!(
+        "start s -> m\nuser m who=max +guarded=* -> w\njob w -> r\nuser r who.initiator=true -> l
+        user l who=law -> g\nxor g -> m [= decision = \"reject\"], pay default\n{PAY}"
+    );
+    let mut family = Family::start(&model, IDLE);
+    family.caller("complete m user=max; complete-job w; complete r user=ines $receipt=a");
+    assert_eq!(family.state(), "l");
+}
+
+#[test]
+fn a_first_note_in_a_new_submit_repeats_no_kept_call() {
+    let mut family =
+        forked("k", "CALL -> z", "start s -> m\nuser m who=ann -> w\njob w -> z\nend z");
+    family.child("complete m user=ann; complete-job w");
+    family.caller(
+        "return l user=law to=initiator; complete d user=ines $note=x; complete l user=law",
+    );
+    assert_eq!(family.state(), "pay");
+}

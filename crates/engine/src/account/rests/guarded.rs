@@ -7,7 +7,7 @@ use bpmn::{Approval, ElementIndex, Mapping};
 use super::offered::offered_by_callers;
 use super::{is_field_of_draft, is_field_of_start, is_submitted};
 use crate::account::words::EVERY;
-use crate::account::{Point, by_people, called, calls, can_reach, choices, locals};
+use crate::account::{Point, by_people, called, calls, can_approve, can_reach, choices, locals};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
@@ -150,7 +150,7 @@ pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, un
 }
 
 /// True if the initiator has first sent a field of her draft, or a variable beside the form, in a task from which a line
-/// leads back to others.
+/// leads back to others. A new submit is no such rework, nor is her first time at a task that every request comes to.
 fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
     let sent = ctx.state().account().request().and_then(|it| Some((it, *it.sent.get(name)?)));
     let counts = || {
@@ -165,8 +165,17 @@ fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
     let standing = visits.iter().flat_map(|it| &it.decided).map(AsRef::as_ref);
     let votes = standing.chain(ctx.state().decisions()).filter(|it| it.revision <= sent);
     let is_hers = |node: &ElementIndex| request.tasks.contains_key(node);
-    let rework = votes.clone().max_by_key(|it| it.revision).map(|it| it.element).filter(is_hers);
-    let ahead = can_reach(ctx.model.definition(), rework.map(Point::Out), None);
+    let definition = ctx.model.definition();
+    let is_rework = |task: &ElementIndex| {
+        let is_optional = |start| can_approve(definition, Point::In(start), Some(*task));
+        let mut writers =
+            ctx.state().account().changes_at(sent - 1).take(1).flat_map(|it| &it.1.writer);
+        is_hers(task)
+            && (ctx.state().visits(*task) > 1 || definition.start.is_none_or(is_optional))
+            && !writers.any(|it| it.is_submit)
+    };
+    let rework = votes.clone().max_by_key(|it| it.revision).map(|it| it.element).filter(is_rework);
+    let ahead = can_reach(definition, rework.map(Point::Out), None);
     let passed =
         visits.iter().filter(|it| it.gave <= sent && (it.done.is_some() || !it.called.is_empty()));
     let mut asked = votes.map(|it| it.element).chain(passed.map(|it| it.element));
