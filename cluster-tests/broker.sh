@@ -2,6 +2,7 @@
 # Runs a real broker on loopback until its standard input ends.
 #
 #   broker.sh rabbitmq|kafka FOLDER PORT PORT PORT    clients use the first port
+#   broker.sh store-queues FOLDER PORT                has RabbitMQ write its queues to disk; the port is its third
 #   broker.sh lacks rabbitmq|kafka                    prints what is missing, if anything is
 #   broker.sh fetch-kafka                             gets Kafka with Maven, unless it is there
 set -euo pipefail
@@ -39,6 +40,11 @@ run_rabbitmq() {
     for _ in 1 2 3; do "$rabbitmq" && break; done
 }
 
+store_queues() {
+    HOME=$folder ERL_EPMD_PORT=$1 erl -noshell -sname store@localhost -start_epmd false -dist_listen false \
+        -eval "dumped = rpc:call(test@localhost, mnesia, dump_log, []), halt()."
+}
+
 run_kafka() {
     cat >"$folder/kafka.properties" <<PROPERTIES
 node.id=1
@@ -59,6 +65,7 @@ PROPERTIES
 case $1 in
 lacks) "lacks_$2" ;;
 fetch-kafka) [[ -d $jars ]] || fetch_kafka ;;
+store-queues) store_queues "$3" ;;
 rabbitmq | kafka)
     # The broker and its children get a process group of their own, which is killed as a whole.
     set -m

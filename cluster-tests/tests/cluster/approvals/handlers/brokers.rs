@@ -56,6 +56,13 @@ impl Broker {
         }
     }
 
+    /// RabbitMQ can lose a durable queue if it is killed right after it has confirmed that.
+    fn store_queues(&self) {
+        let mut script = Command::new(SCRIPT);
+        script.arg("store-queues").arg(self.folder.path()).arg(self.ports[2].to_string());
+        assert!(script.status().unwrap().success());
+    }
+
     /// The first event is confirmed, then the broker is killed, and the others wait for it.
     ///
     /// `is_up` waits for the broker. The pauses between attempts grow meanwhile, so the time for the
@@ -143,6 +150,7 @@ async fn rabbitmq_has_every_event_that_it_confirmed() {
         .queue_declare("events".into(), durable, Default::default())
         .await
         .unwrap();
+    broker.store_queues();
     broker.dies_between_the_events(&case, async || drop(connect().await)).await;
     let (connection, mut events) = (connect().await, Vec::new());
     let channel = connection.create_channel().await.unwrap();
