@@ -159,7 +159,7 @@ class _Reader:
             path=path,
             fields=fields,
             has_json_body="application/json" in bodies,
-            uploads=tuple(it for it in bodies if it not in ("application/json", "multipart/form-data")),
+            uploads=tuple(it for it in bodies if not it.startswith(("application/json", "multipart/"))),
             reply=reply,
             downloads=tuple(it for it in replies if it not in ("application/json", "text/event-stream")),
             # Events beside a plain reply only tell its progress.

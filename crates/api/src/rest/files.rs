@@ -172,8 +172,7 @@ async fn parts(request: Request, bytes_max: usize) -> Result<Vec<v1::Resource>, 
 pub(super) fn describe(description: &mut serde_json::Value) {
     let text = json!({ "schema": { "type": "string" } });
     let files = json!({ "type": "array", "items": { "type": "string", "format": "binary" } });
-    // With `properties`, openapi-generator imports a class for the form that it does not write.
-    let form = json!({ "schema": { "type": "object", "patternProperties": { "^files$": files } } });
+    let form = json!({ "title": "DeployParts", "type": "object", "properties": { "files": files } });
     let resource = json!({ "name": "resource", "in": "query", "schema": { "type": "string" },
         "description": "Name of the file, if the body is the file itself" });
     let deploy = &mut description["paths"]["/v1/definitions"]["post"];
@@ -183,7 +182,10 @@ pub(super) fn describe(description: &mut serde_json::Value) {
     deploy["requestBody"]["content"]["application/xml"] = text.clone();
     let binary = json!({ "schema": { "type": "string", "format": "binary" } });
     deploy["requestBody"]["content"]["application/zip"] = binary.clone();
-    deploy["requestBody"]["content"]["multipart/form-data"] = form;
+    // Without the second, openapi-generator imports a class for the form that it does not write.
+    for media in ["multipart/form-data", "multipart/form-data; charset=utf-8"] {
+        deploy["requestBody"]["content"][media] = json!({ "schema": form });
+    }
 
     description["paths"]["/v1/import"]["post"]["requestBody"]["content"][LINES] = text.clone();
 

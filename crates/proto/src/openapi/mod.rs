@@ -288,9 +288,11 @@ impl Schemas {
         };
         match one {
             one if field.is_list() => json!({ "type": "array", "items": one }),
-            // Any JSON includes null, and generators fail on a choice between the two.
-            one if one == json!({}) => one,
-            one if field.supports_presence() || has_no_word(field) => {
+            mut one if field.supports_presence() || has_no_word(field) => {
+                // openapi-generator fails on an empty schema in a choice.
+                if one == json!({}) {
+                    one["description"] = "Any JSON.".into();
+                }
                 json!({ "anyOf": [one, { "type": "null" }] })
             }
             one => one,

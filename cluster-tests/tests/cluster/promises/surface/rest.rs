@@ -83,10 +83,6 @@ impl<'a> Reader<'a> {
                 self.lines.insert(format!("{place}: {kind}"));
             }
         }
-        let is_anything = members(schema).all(|(name, _)| name == "description");
-        if is_anything && writer == Writer::Caller {
-            self.lines.insert(format!("{place} may be null"));
-        }
         let words = items(&schema["enum"]).chain(schema.get("const"));
         self.lines.extend(words.map(|it| format!("{place} = {}", word(it))));
         for name in items(&schema["required"]).map(word) {
@@ -95,10 +91,8 @@ impl<'a> Reader<'a> {
                 Writer::Server => format!("{place}.{name} is always there"),
             });
         }
-        for (name, member) in
-            members(&schema["properties"]).chain(members(&schema["patternProperties"]))
-        {
-            let inner = format!("{place}.{}", name.trim_matches(['^', '$']));
+        for (name, member) in members(&schema["properties"]) {
+            let inner = format!("{place}.{name}");
             self.schema(&inner, member, writer);
             self.lines.insert(inner);
         }
