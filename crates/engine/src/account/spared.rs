@@ -1,5 +1,7 @@
-//! Whoever has refused is asked again when the request comes round, unless its new values or somebody else's decision
-//! lead another way. A flag or a count that is left from their round is no answer to them.
+//! Whoever has refused, or was still to decide, is asked again when the request comes round, unless its new values or
+//! somebody else's decision lead another way. A flag or a count that is left from their round is no answer to them.
+
+mod leftovers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,24 +9,24 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, OnReject};
 use expr::Value;
 
+use super::paid_before::rounds::is_key_of_payment;
 use super::recount::Retry;
 use super::{
-    Entry, Point, by_people, called, calls, choices, dropped, has_effect, interrupted, objections,
-    rests, waivers, way,
+    Entry, Point, called, calls, choices, dropped, has_effect, interrupted, objections, rests,
+    waivers, way,
 };
 use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
+use crate::element;
 use crate::event::{Automatic, DebtKind};
-use crate::instance::{Activity, Instance, Transition, Visit, is_digest};
+use crate::instance::{Instance, Objection, Transition, Visit};
 use crate::key::LocalId;
-use crate::{element, model};
 
-/// A refusal that is the last word of people at its node.
+/// What people have last said at a node, if that is no approval.
 #[derive(Clone, Copy)]
 struct LastWord {
     node: ElementIndex,
@@ -32,15 +34,21 @@ struct LastWord {
     at: u64,
     /// Its visit, if that stands here.
     spot: Option<Spot>,
+    /// False if they have returned the request, or said nothing. Then whatever people change may lead another way.
+    is_refusal: bool,
+}
+
+impl From<Objection> for LastWord {
+    fn from(Objection { node, at, is_refusal }: Objection) -> Self {
+        Self { node, at, spot: None, is_refusal }
+    }
 }
 
 /// The debts for the nodes that were spared on the way to a branch, or anywhere.
 pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     let state = ctx.state();
     let mut words = of_earlier_calls(ctx);
-    if state.account().has_refusal() {
-        words.extend(last_words(ctx, to));
-    }
+    words.extend(last_words(ctx, to));
     words.retain(|it| {
         ctx.model.is_main(it.node)
             && (choices::is_guard(ctx, it.node) || calls::has_payment_behind(ctx, it.node))
@@ -56,7 +64,8 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
                 ..Entry::without_visit(DebtKind::Decision, state, word.node, word.at)
             },
         };
-        Some(Entry { reason: Some(format!("{node} has refused, and {why}")), ..entry })
+        let has = if word.is_refusal { "has refused" } else { "was asked before" };
+        Some(Entry { reason: Some(format!("{node} {has}, and {why}")), ..entry })
     };
     words.into_iter().filter_map(debt).collect()
 }
@@ -64,50 +73,58 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
 /// The standing ones, and those that are undone.
 fn last_words(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<LastWord> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
-    let counts = |spot: &Spot| {
-        to.is_none_or(|it| !way::are_apart(definition, state, spot.branch, it))
-            && interrupted::has_refused(ctx, spot.visit(state))
-            && !spot.visit(state).decided.iter().any(|it| refuses(it) && is_hers(ctx, it))
+    let stands = |no: &Objection| {
+        let has_it =
+            |it: &Visit| it.gave == no.at || it.decided.iter().any(|it| it.revision == no.at);
+        state.activities().values().any(|it| it.element == no.node)
+            || spots(state).any(|it| has_it(it.visit(state)))
     };
-    let standing = spots(state).filter(counts).map(|spot| {
-        let visit = spot.visit(state);
-        LastWord { node: visit.element, at: visit.gave, spot: Some(spot) }
-    });
-    let undone = last_votes(ctx).filter(|it| it.undone.is_some() && is_final(ctx, it));
-    let undone = undone.map(|it| LastWord { node: it.element, at: it.revision, spot: None });
-    standing.chain(undone).collect()
+    let undone = objections_of(ctx).filter(|it| !stands(it));
+    let mut found = Vec::from_iter(undone.map(LastWord::from));
+    if state.account().has_refusal() {
+        let counts = |spot: &Spot| {
+            to.is_none_or(|it| !way::are_apart(definition, state, spot.branch, it))
+                && interrupted::has_refused(ctx, spot.visit(state))
+                && !spot.visit(state).decided.iter().any(|it| refuses(it) && is_hers(ctx, it))
+        };
+        let standing = spots(state).filter(counts).map(|spot| {
+            let visit = spot.visit(state);
+            LastWord { node: visit.element, at: visit.gave, spot: Some(spot), is_refusal: true }
+        });
+        found.splice(..0, standing);
+    }
+    found
 }
 
-/// Those of the instances that earlier visits of this call have started.
+/// Those of the instances that earlier visits of this call have started. The newest that has a word at a node counts.
 fn of_earlier_calls(ctx: &Ctx<'_>) -> Vec<LastWord> {
-    let has_refusal = calls::in_caller(ctx, |caller, call| {
-        call.visit > 1
-            && (caller.state().account().has_refusal() || caller.state().account().cut_at() > 0)
-    });
+    let may_have_come_round =
+        |it: &Ctx<'_>| it.state().account().has_refusal() || it.state().account().cut_at() > 0;
+    if !calls::is_any_caller(ctx, &may_have_come_round) {
+        return Vec::new();
+    }
     let (mut found, mut known) = (Vec::new(), BTreeSet::new());
-    for earlier in if has_refusal == Some(true) { earlier_call::all(ctx) } else { Vec::new() } {
+    for earlier in earlier_call::all(ctx) {
         called::inside(ctx, earlier, |there| {
-            for vote in last_votes(there) {
-                let node = earlier_call::same_node(there, vote.element, ctx);
-                let node = node.filter(|it| known.insert(*it) && is_final(there, vote));
-                found.extend(node.map(|node| LastWord { node, at: 0, spot: None }));
-            }
+            let here = |node| earlier_call::same_node(there, node, ctx);
+            found.extend(objections_of(there).filter_map(|it| {
+                let node = here(it.node).filter(|it| known.insert(*it))?;
+                Some(LastWord { node, at: 0, ..it.into() })
+            }));
+            let votes = there.state().decisions().iter().filter(|it| !is_retracted(it));
+            known.extend(votes.filter_map(|it| here(it.element)));
         });
     }
     found
 }
 
-/// The last vote at each node. Those of runs are left out, because nobody knows their items.
-fn last_votes<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transition> {
-    let is_once = |node| ctx.model.around(node).all(|it| ctx.element(it).extras().repeat.is_none());
-    let votes =
-        ctx.state().decisions().iter().filter(|it| !is_retracted(it) && is_once(it.element));
-    BTreeMap::from_iter(votes.map(|it| (it.element, it))).into_values()
-}
-
-/// True for the refusal of an approver, unless it is only a word for the lines.
-fn is_final(ctx: &Ctx<'_>, vote: &Transition) -> bool {
-    refuses(vote) && !is_hers(ctx, vote) && rules_of(ctx, vote.element).on_reject != OnReject::Line
+/// One for each node. Clerks count only if they refuse, and with `onReject="line"`, a reject is only a word for the lines.
+fn objections_of(ctx: &Ctx<'_>) -> impl Iterator<Item = Objection> {
+    ctx.state().account().objections(|it| match it.is_refusal {
+        true => rules_of(ctx, it.node).on_reject != OnReject::Line,
+        false if choices::is_asking(ctx.element(it.node)) => choices::is_approver(ctx, it.node),
+        false => choices::asks_people(ctx, it.node),
+    })
 }
 
 fn is_hers(ctx: &Ctx<'_>, vote: &Transition) -> bool {
@@ -133,6 +150,7 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
     if let Some(again) = visits.iter().rfind(|it| it.element == word.node && !is_skipped(it)) {
         let is_empty =
             again.done.iter().flat_map(|it| &it.automatic).any(dropped::is_rule_of_people)
+                && word.is_refusal
                 && word.at > 0
                 && !is_new_request(ctx, word, Instance::ROOT_BRANCH);
         return (is_empty && has_gone_on(ctx, word, again, &visits))
@@ -146,13 +164,12 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
             && !own_way.contains(&Point::In(visit.element))
             && has_gone_on(ctx, word, visit, &visits)
     });
+    let mut rounds = BTreeMap::new();
     let names = choices.into_iter().find_map(|spot| {
-        let rounds = match word.at {
-            0 => leftovers_of_caller(ctx),
-            _ => leftovers(ctx, word, spot.branch),
-        };
-        let mut rounds = rounds.into_iter().map(|it| with_results(ctx, it, &visits));
-        rounds.find_map(|then| turned_by(ctx, word.node, *spot, &then))
+        let rounds = rounds
+            .entry(spot.branch)
+            .or_insert_with(|| leftovers::without(ctx, word, spot.branch, &visits));
+        rounds.iter().find_map(|then| turned_by(ctx, word.node, *spot, then))
     })?;
     Some(format!("only {} has left it out since", names.join(", ")))
 }
@@ -174,18 +191,33 @@ fn has_gone_on(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, later: &[&Visit]) 
         calls::leads_to_payment(ctx, it.element)
             || (!pays && approves && first.contains(&Point::In(it.element)))
     };
-    let was_asked = |at| {
-        let mut earlier = ctx.state().decisions().iter().filter(|it| it.revision < word.at);
-        earlier.any(|it| it.element == at)
-            || objections::calls(ctx).iter().any(|it| it.call == at && it.at < word.at)
-    };
-    let stands_in = |it: &Visit| {
-        interrupted::has_approved(ctx, it)
-            && !was_asked(it.element)
-            && (choices::is_approver(ctx, it.element) || !behind.contains(&Point::In(it.element)))
-    };
     later.iter().any(|it| it.gave >= choice.gave && is_goal(it))
-        && !later.iter().any(|it| stands_in(it))
+        && !later.iter().any(|it| stands_in(ctx, word, choice, it))
+}
+
+/// True for a new approver who decides in the place of a node. One in another branch does not, and one who follows anyway
+/// has to guard as much.
+fn stands_in(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, other: &Visit) -> bool {
+    let (state, definition, at) = (ctx.state(), ctx.model.definition(), other.element);
+    let was_asked = state.decisions().iter().any(|it| it.element == at && it.revision < word.at)
+        || (state.decisions_gap() > 0 && other.number > 1)
+        || objections::calls(ctx).iter().any(|it| it.call == at && it.at < word.at);
+    if was_asked
+        || !interrupted::has_approved(ctx, other)
+        || way::are_side_by_side(state, choice, other)
+    {
+        return false;
+    }
+    let from = Point::Out(word.node);
+    let guards_as_much = || {
+        let mut names = state.variables().into_keys();
+        names.all(|it| {
+            !choices::concerns(ctx, word.node, &it, false) || choices::concerns(ctx, at, &it, false)
+        })
+    };
+    !way::can_reach(definition, [from], Some(choice.element)).contains(&Point::In(at))
+        || (choices::is_approver(ctx, at)
+            && (way::can_approve(definition, from, Some(at)) || guards_as_much()))
 }
 
 /// True if a payment is for another item, or something has changed that could answer a refusal.
@@ -193,109 +225,7 @@ fn is_new_request(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> bool {
     !objections::is_same_request(ctx, branch, word.node, word.at)
         || rests::changed(ctx.state(), branch, word.at, 0)
             .iter()
-            .any(|it| names_item(ctx, &it.name))
-}
-
-fn names_item(ctx: &Ctx<'_>, name: &str) -> bool {
-    let mut paths = choices::all(ctx).flat_map(|it| &ctx.element(it).extras().pays_for);
-    paths.any(|it| it.split('.').next() == Some(name))
-}
-
-/// True for the index of a loop over items: it names what is paid, or it picks from a list and is counted on whether or
-/// not the work behind a node is done.
-fn picks_item(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
-    let (definition, from) = (ctx.model.definition(), Point::Out(node));
-    let behind = way::straight_on(definition, from).into_iter().map(Point::element);
-    let mut work = behind.filter(|it| *it != node && has_effect(ctx.element(*it)));
-    let counts_on = |work| {
-        ctx.model.building_on(name).iter().map(|it| Point::In(it.0)).any(|step| {
-            way::straight_on(definition, Point::Out(work)).contains(&step)
-                && way::can_reach(definition, [from], Some(work)).contains(&step)
-        })
-    };
-    let is_list = |it: &Arc<str>| {
-        matches!(ctx.state().variable(Instance::ROOT_BRANCH, it), Some(Value::List(_)))
-    };
-    let is_read_with_list = |at| {
-        choices::read_at(ctx, at).any(|it| &**it == name) && choices::read_at(ctx, at).any(is_list)
-    };
-    let is_item = |it: &String| names_item(ctx, it) || choices::concerns(ctx, node, it, false);
-    let is_index =
-        || ctx.model.made_of(name).iter().any(is_item) || choices::all(ctx).any(is_read_with_list);
-    names_item(ctx, name) || (work.any(counts_on) && is_index())
-}
-
-/// The flags and counts that have changed, as they were at each step before a refusal. If the guard of a payment has refused
-/// the same values, whatever people have changed is among them. The newer decisions of others are not.
-fn leftovers(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
-    let state = ctx.state();
-    let is_same = choices::is_guard(ctx, word.node)
-        && calls::has_payment_behind(ctx, word.node)
-        && !is_new_request(ctx, word, branch);
-    let is_decided_anew = |name: &str| {
-        let by_others = |it: &Transition| {
-            (word.at + 1..=state.changed_at(name)).contains(&it.revision) && !is_hers(ctx, it)
-        };
-        (ctx.model.stands_for_decisions(name) || ctx.model.verdicts().contains(name))
-            && state.decisions().iter().any(by_others)
-    };
-    // A worker has answered for the present request.
-    let is_answer = |name: &str| {
-        let mut workers =
-            ctx.model.definition().elements.iter().filter(|it| computed::has_worker(it));
-        workers.any(|it| model::results(it).any(|it| it == name))
-    };
-    let is_left = |it: &rests::Changed| {
-        let is_of_file = || {
-            objections::is_bookkeeping(ctx, branch, &it.name)
-                && !picks_item(ctx, word.node, &it.name)
-                && !is_answer(&it.name)
-        };
-        !is_decided_anew(&it.name)
-            && !it.old().is_some_and(is_digest)
-            && ((is_same && by_people::have_set(ctx, &it.name)) || is_of_file())
-    };
-    let as_at = |since: u64| {
-        let (left, own): (Vec<_>, Vec<_>) =
-            rests::changed(state, branch, since, 0).into_iter().partition(is_left);
-        // What is made of the request follows it.
-        let made = BTreeSet::from_iter(own.iter().flat_map(|it| calls::made_of(ctx, &it.name)));
-        let left = left.into_iter().filter(|it| !made.contains(&*it.name));
-        left.map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null))).collect()
-    };
-    let steps = spots(state).map(|it| it.visit(state).gave).filter(|it| *it <= word.at);
-    let mut found =
-        Vec::from_iter(BTreeSet::from_iter(steps.chain([0])).into_iter().rev().map(as_at));
-    found.dedup();
-    found
-}
-
-/// Those that a call hands in.
-fn leftovers_of_caller(ctx: &Ctx<'_>) -> Vec<Variables> {
-    let read = |caller: &Ctx<'_>, call: &Activity| {
-        let at = *earlier_call::began_at(caller, call).first()?;
-        let word = LastWord { node: call.element, at, spot: None };
-        let mut found = leftovers(caller, word, call.branch);
-        for values in &mut found {
-            values.retain(|name, _| {
-                calls::handed(caller.model, call.element, name).iter().any(|it| **it == **name)
-            });
-        }
-        Some(found)
-    };
-    calls::in_caller(ctx, read).flatten().unwrap_or_default()
-}
-
-/// Old values, with what the steps of these visits would have made of them.
-fn with_results(ctx: &Ctx<'_>, then: Variables, visits: &[&Visit]) -> Variables {
-    let mut all = then.clone();
-    for visit in visits {
-        let again = computed::anew(ctx, Instance::ROOT_BRANCH, visit.element, &all);
-        let again = again.filter(|it| it.read.iter().any(|it| all.contains_key(it)));
-        let results = again.into_iter().flat_map(|it| it.gives.unwrap_or_default());
-        all.extend(Vec::from_iter(results.filter(|it| !then.contains_key(&it.0))));
-    }
-    all
+            .any(|it| is_key_of_payment(ctx, &it.name))
 }
 
 /// Those of the old values that a choice or skip has read, if it would have led to a node with them.

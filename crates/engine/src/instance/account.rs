@@ -7,18 +7,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::ElementIndex;
-use expr::Value;
 use serde::{Deserialize, Serialize};
 
-use super::{ActivityState, Call, Instance, ItemState, OUTCOME_VARIABLES, Place, SharedMap, Visit};
+use super::{ActivityState, Call, Instance, Place, SharedMap, Visit};
 use crate::command::DefinitionRef;
 
 use crate::event::{
     ActivityEvent, AssignedHow, BackEvent, BackKind, CallEvent, ClosedHow, DebtKind, Event,
-    IncidentEvent, ItemChange, ItemChanged, NoteEvent, OutcomeClass, RunAdded, TaskEvent,
-    TaskOrigin, ThrowEvent, TokenEvent, VariableEvent,
+    IncidentEvent, ItemChange, ItemChanged, NoteEvent, RunAdded, TaskEvent, TaskOrigin, ThrowEvent,
+    TokenEvent, VariableEvent,
 };
-use crate::is_refusal;
 use crate::key::{Key, LocalId};
 
 mod changes;
@@ -26,6 +24,7 @@ mod covers;
 mod given;
 mod imported;
 mod joins;
+mod objections;
 mod people;
 mod places;
 mod renumber;
@@ -37,6 +36,7 @@ mod steps;
 pub(crate) use changes::{Change, Occasion, is_digest, kept};
 pub(crate) use given::Given;
 pub use imported::ImportOrigin;
+pub(crate) use objections::Objection;
 pub(crate) use people::AddedApprover;
 
 /// The account of an instance. Its numbers are revisions.
@@ -82,8 +82,7 @@ struct Seldom {
     called: BTreeMap<ElementIndex, DefinitionRef>,
     /// Calls that were ended from outside, by element and number of the visit.
     broken_off: BTreeMap<(ElementIndex, u32), BrokenOff>,
-    /// Work items whose refusal is void because a value has changed, and that are not decided anew.
-    objected: BTreeSet<LocalId>,
+    objections: objections::Objections,
     /// When the flow went back to a node, by the number of the visit that this began.
     came_back: BTreeMap<(ElementIndex, u32), u64>,
     /// Nodes that were undone when the flow went back by itself, and not passed since.
@@ -253,11 +252,6 @@ impl Account {
         self.seldom.as_ref().is_some_and(|it| it.handed_on.contains(&item))
     }
 
-    /// True if the last word at a work item was a refusal, which a change has made void.
-    pub(crate) fn has_objected(&self, item: LocalId) -> bool {
-        self.seldom.as_ref().is_some_and(|it| it.objected.contains(&item))
-    }
-
     pub(crate) fn called(&self, call: ElementIndex) -> Option<&DefinitionRef> {
         self.seldom.as_ref()?.called.get(&call)
     }
@@ -297,6 +291,7 @@ impl Instance {
         {
             self.account.seldom().is_returning = false;
         }
+        self.enter_objections(event);
         match event {
             Event::Task(event) => self.enter_work(event),
             Event::Activity(ActivityEvent::Cancelled(it)) => {
@@ -316,11 +311,7 @@ impl Instance {
                 self.account.seldom().called.insert(it.element, it.definition.clone());
             }
             // What a call hands back is its own, like the variables of a vote.
-            Event::Call(CallEvent::Completed(it)) => {
-                let class =
-                    self.variable(self.activities[&it.activity].branch, OUTCOME_VARIABLES[1]);
-                self.account.has_refusal |=
-                    class == Some(&Value::from(OutcomeClass::Rejected.as_str()));
+            Event::Call(CallEvent::Completed(_)) => {
                 self.account.rested_at = revision;
                 self.account.writer = Some(Writer { vote: revision, ..Writer::default() });
             }
@@ -457,16 +448,6 @@ impl Instance {
             ItemChange::Decided { decision, .. } => {
                 self.enter_decision(self.item(it.item).map(|it| it.0), decision.as_deref());
                 self.enter_vote(it.item, it.by.as_deref());
-                if self.account.has_objected(it.item) {
-                    self.account.seldom().objected.remove(&it.item);
-                }
-            }
-            ItemChange::Waits => {
-                let state = self.item(it.item).map(|(_, item)| &item.state);
-                if matches!(state, Some(ItemState::Decided { decision: Some(word), .. }) if is_refusal(word))
-                {
-                    self.account.seldom().objected.insert(it.item);
-                }
             }
             ItemChange::Closed(ClosedHow::Removed) => self.enter_removal(it.item, it.by.as_deref()),
             ItemChange::Inherited(what) => self.enter_heir(it.item, what),

@@ -16,7 +16,7 @@ mod variables;
 
 pub use account::ImportOrigin;
 pub(crate) use account::{
-    AddedApprover, Change, Given, Occasion, Opening, Writer, is_digest, kept,
+    AddedApprover, Change, Given, Objection, Occasion, Opening, Writer, is_digest, kept,
 };
 pub(crate) use decision::{DECISION, OUTCOME_VARIABLES};
 pub(crate) use effects::{Doer, EffectRecord, EffectState, JobKey, VisitId};

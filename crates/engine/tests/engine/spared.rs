@@ -1,6 +1,7 @@
 //! A flag or a count spares nobody who has refused, however the request comes round.
 
 use crate::one_account::Family;
+use crate::support::model;
 
 const SEEN: &str = "<scriptTask id='t'><extensionElements><zeebe:script resultVariable='seen' \
     expression='= true'/></extensionElements></scriptTask>";
@@ -233,4 +234,159 @@ fn a_count_of_refusals_names_nobody_else_for_a_new_value() {
     let mut family = reworked(ROUNDS, &format!("{named}\n{PAY}"));
     family.caller("complete m user=max; complete d user=cfo");
     assert_eq!(family.state(), "pay");
+}
+
+/// After the task `k`, a flag that is set on the way to `a` leaves that out from then on.
+fn flagged(a: &str, called: &str) -> Family {
+    let mut family = start(
+        &format!(
+            "start s -> k\nuser k assignee=kim -> g\nxor g -> t [= seen != true], pay default\n{SEEN}\n{a}\n{PAY}"
+        ),
+        called,
+    );
+    family.caller("complete k user=kim");
+    family
+}
+
+#[test]
+fn a_flag_spares_no_task_that_has_not_approved_however_the_flow_went_back() {
+    let (reject, submit) =
+        ("complete a user=u1 decision=reject", "complete s user=ines $amount=9000");
+    let cases = [
+        ("who=u1", format!("return a user=u1 to=initiator; {submit}")),
+        (
+            "who=u1,u2 +mode=all",
+            format!("complete a user=u1; return a user=u2 to=initiator; {submit}"),
+        ),
+        ("who=u1,u2 +mode=all +waitAll=true", format!("{reject}; complete a user=u2; {submit}")),
+        ("who=u1,u2 +mode=vote +passAt=2", format!("{reject}; {submit}")),
+        ("who=u1 deadline=PT1H/reject", format!("wait 3600000; {submit}")),
+        ("who=u1", "retract k user=kim".to_owned()),
+        ("who=u1", "reroute to=k user=adm groups=admin reason=x".to_owned()),
+    ];
+    for (rules, commands) in cases {
+        let mut family =
+            flagged(&format!("flow t -> a\nuser a {rules} +onReject=initiator -> pay"), IDLE);
+        family.caller(&format!("{commands}; complete k user=kim"));
+        assert!(
+            family.state().contains("only seen has left it out"),
+            "{commands}: {}",
+            family.state()
+        );
+        family.caller("reroute to=a user=adm groups=admin reason=x");
+        assert_eq!(family.state(), "a", "{commands}");
+    }
+}
+
+#[test]
+fn nor_a_call_that_has_sent_the_request_back() {
+    for command in ["return a user=cfo to=initiator", "complete a user=cfo decision=reject"] {
+        let called = "start s -> a\nuser a who=cfo +onReject=initiator -> e\nend e";
+        let mut family = flagged("flow t -> c\nCALL\nflow c -> pay", called);
+        family.child(command);
+        family.caller("complete s user=ines; complete k user=kim");
+        assert!(family.state().contains("only seen has left it out"), "{}", family.state());
+    }
+}
+
+#[test]
+fn an_undone_reject_counts_however_many_decisions_follow() {
+    let mut family = flagged("flow t -> a\nuser a who=cfo +onReject=initiator -> pay", IDLE);
+    family.caller("complete a user=cfo decision=reject");
+    for amount in 0..25 {
+        family.caller(&format!(
+            "complete s user=ines $amount={amount}; return k user=kim to=initiator"
+        ));
+    }
+    family.caller("complete s user=ines; complete k user=kim");
+    assert!(family.state().contains(STOP), "{}", family.state());
+}
+
+#[test]
+fn an_approver_who_comes_anyway_stands_in_only_behind_the_task_and_if_they_guard_as_much() {
+    let gate = format!(
+        "xor g -> t [= seen != true], m default\n{SEEN}\nflow t -> a\nuser a who=cfo +guarded=amount -> m\n{PAY}"
+    );
+    let behind = |rules| format!("start s -> g\n{gate}\nxor m -> b\nuser b who=bob {rules} -> pay");
+    let beside = format!(
+        "start s -> f\nand f -> g, b\n{gate}\nxor m -> j\nand j -> pay
+        user b who=bob +guarded=amount back.outOfParallel=true -> j"
+    );
+    for (model, sent_back, is_paid) in [
+        (behind("+mode=any"), "return a user=cfo to=initiator", false),
+        (behind("+guarded=amount"), "return a user=cfo to=initiator", true),
+        (beside, "return b user=bob to=initiator siblings=cancel", false),
+    ] {
+        let mut family = start(&model, IDLE);
+        family.caller(&format!("{sent_back}; complete s user=ines; complete b user=bob"));
+        assert_eq!(family.state() == "pay", is_paid, "{model}: {}", family.state());
+    }
+}
+
+#[test]
+fn a_flag_may_spare_a_task_that_has_approved_since() {
+    let mut family = Family::start(
+        &format!(
+            "start s -> g\nxor g -> a [= seen != true], b default\nuser a who=u1,u2 +mode=all -> t\n{SEEN}
+            flow t -> b\nuser b who=cfo -> pay\n{PAY}"
+        ),
+        IDLE,
+    );
+    family.caller("return a user=u1 to=initiator; complete s user=ines");
+    family.caller("complete a user=u1; complete a user=u2; return b user=cfo to=initiator");
+    family.caller("complete s user=ines; complete b user=cfo");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_flag_that_the_new_request_has_set_is_no_leftover() {
+    let model = |condition: &str| {
+        format!(
+            "start s -> h\nxor h -> yes [= {condition}], no default
+            eval yes do==true result=need -> g\neval no do==false result=need -> g
+            xor g -> a [= need], pay default\nuser a who=cfo +guarded=amount -> x
+            xor x -> t [= decision = \"reject\"], pay default\n{SEEN}\nflow t -> fix
+            user fix assignee=ines -> h\n{PAY}"
+        )
+    };
+    let rework = "complete a user=cfo decision=reject; complete fix user=ines $amount=10";
+    let submit = "return a user=cfo to=initiator; complete s user=ines $amount=10";
+    for (condition, commands, wanted) in [
+        ("amount > 50", rework, "pay"),
+        ("amount > 50", submit, "pay"),
+        ("seen != true", rework, STOP),
+        ("decisions.a = null", rework, STOP),
+    ] {
+        let mut family = start(&model(condition), IDLE);
+        family.caller(commands);
+        assert!(family.state().contains(wanted), "{condition}: {}", family.state());
+    }
+}
+
+#[test]
+fn a_flag_of_the_callers_caller_spares_nobody() {
+    let caller = format!(
+        "start s -> c\n{}\nflow c -> x\nxor x -> fix [= calledOutcomeClass = \"rejected\"], pay default
+        user fix assignee=ines -> t\n{SEEN}\nflow t -> c\n{PAY}",
+        call_of("child")
+    );
+    let inner = "start s -> g\nxor g -> a [= amount > 50 and seen != true], e default
+        user a who=cfo -> e\nend e";
+    for (amount, is_paid) in [(9000, false), (10, true)] {
+        let mut family =
+            Family::of(&caller, &format!("start s -> c\n{}\nflow c -> e\nend e", call_of("inner")));
+        family.members[0].may_stop = true;
+        family.members[0].library.inner = Some(model(inner));
+        family.caller("deploy inner=1; start by=ines $amount=100");
+        family.child("complete a user=cfo decision=reject");
+        family.caller(&format!("complete fix user=ines $amount={amount}"));
+        assert_eq!(family.state() == "pay", is_paid, "{amount}");
+    }
+}
+
+fn call_of(process: &str) -> String {
+    format!(
+        "<callActivity id='c'><extensionElements><zeebe:calledElement processId='{process}'/>\
+        </extensionElements></callActivity>"
+    )
 }

@@ -96,6 +96,12 @@ pub(super) fn changed_item<'c>(ctx: &'c Ctx<'_>, branch: LocalId) -> Option<(&'c
     Some((name, ctx.state().changed_at(variable_of(name))))
 }
 
+/// True for a variable that the `paysFor` of a step names.
+pub(in crate::account) fn is_key_of_payment(ctx: &Ctx<'_>, name: &str) -> bool {
+    let mut paths = ctx.model.definition().elements.iter().flat_map(|it| &it.extras().pays_for);
+    paths.any(|it| variable_of(it) == name)
+}
+
 fn variable_of(path: &str) -> &str {
     path.split_once('.').map_or(path, |it| it.0)
 }

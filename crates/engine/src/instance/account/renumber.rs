@@ -28,6 +28,7 @@ impl Account {
             seldom.asked_again =
                 seldom.asked_again.iter().filter_map(|it| new.element(*it)).collect();
             seldom.people.renumber(new);
+            seldom.objections.renumber(new);
             seldom.added_runs.retain_mut(|it| new.element(it.0.1).map(|to| it.0.1 = to).is_some());
             seldom
                 .early_joins
