@@ -285,6 +285,11 @@ impl<'a> Ctx<'a> {
         &self.after
     }
 
+    /// See [`Instance::suppose_submit`].
+    pub(crate) fn suppose_submit(&mut self, is_submit: bool) {
+        self.after.suppose_submit(is_submit);
+    }
+
     pub(crate) fn element(&self, index: ElementIndex) -> &'a Element {
         self.model.definition().element(index)
     }

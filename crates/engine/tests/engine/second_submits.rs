@@ -2,6 +2,8 @@
 
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
+use crate::owed_people::says;
+use crate::support::model;
 
 const PAY: &str = "job pay pays=true -> e\nend e outcome=paid";
 const ABROAD: &str = "xor x -> f [= abroad = true], z default\nuser f who=cfo +guarded=amount -> z";
@@ -132,4 +134,64 @@ fn a_first_note_in_a_new_submit_repeats_no_kept_call() {
         "return l user=law to=initiator; complete d user=ines $note=x; complete l user=law",
     );
     assert_eq!(family.state(), "pay");
+}
+
+const SUBMITS: &str = "start s -> d\nuser d who.initiator=true -> l\nuser l who=law -> pay";
+const STAR: &str = "start s -> m\nuser m who=cfo +guarded=* -> x";
+
+/// Law has returned the request to her draft, in a call that is to pay it.
+fn returned_in_call(before: &str, depth: usize) -> Family {
+    let call = CALL.replace("'x'", "'c'").replace("flow x", "flow c -> e\nend e");
+    let (caller, pays) =
+        (format!("{}\n{call}", before.replace("-> x", "-> c")), format!("{SUBMITS}\n{PAY}"));
+    let between = format!("start s -> c\n{}", call.replace("child", "inner"));
+    let mut family = Family::of(&caller, if depth == 1 { &pays } else { &between });
+    family.members[0].library.inner = Some(model(&pays));
+    family.caller("deploy inner=1; start by=ines $amount=100 $abroad=false $owner=cfo");
+    if family.state() == "m" {
+        family.caller("complete m user=cfo");
+    }
+    family.child("complete d user=ines; return l user=law to=d");
+    family
+}
+
+#[test]
+fn a_call_pays_no_new_submit_for_which_its_caller_would_ask() {
+    let line = |name: &str| {
+        format!("start s -> g\nxor g -> f [= {name} = true], c default\nuser f who=cfo -> x")
+    };
+    for (before, change, is_paid) in [
+        (STAR.to_owned(), "$fee=9000", false),
+        (STAR.replace('*', "* +unguarded=fee"), "$fee=9000", true),
+        (STAR.replace('*', "amount"), "$fee=9000", true),
+        (STAR.replace("+guarded=*", ""), "$fee=9000", true),
+        (STAR.replace("cfo +guarded=*", "=owner +guarded=amount"), "$owner=bob", false),
+        (line("abroad"), "$abroad=true", false),
+        (line("abroad"), "$note=x", true),
+        (line("urgent"), "$urgent=true", false),
+        (line("urgent"), "$urgent=false", true),
+    ] {
+        for depth in [1, 2] {
+            let mut family = returned_in_call(&before, depth);
+            let told = family.child(&format!("complete d user=ines {change}"));
+            assert_eq!(told.contains("FIELD_NOT_ALLOWED"), !is_paid, "{before} {change}: {told}");
+            if !is_paid {
+                family.child("complete d user=ines");
+            }
+            says(&family.child("complete l user=law"), "offer jobs pay");
+        }
+    }
+}
+
+#[test]
+fn a_call_without_a_payment_ahead_takes_a_new_variable_to_its_end() {
+    for first in ["job p", "job p pays=true"] {
+        let called = SUBMITS.replace("pay", "mail").replace("s -> d", "s -> p");
+        let called = format!("{called}\n{first} -> d\njob mail -> e\nend e");
+        let mut family = start(&format!("{STAR}\nCALL -> e\nend e"), &called);
+        family.caller("complete m user=cfo");
+        family.child("complete-job p; complete d user=ines; return l user=law to=d");
+        family.child("complete d user=ines $receipt=a; complete l user=law; complete-job mail");
+        assert_eq!(family.state(), "m", "{first}");
+    }
 }

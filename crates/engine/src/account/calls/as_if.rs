@@ -3,9 +3,9 @@
 use expr::Value;
 
 use super::names::{handed, outer_name};
-use super::{in_caller, own_values};
-use crate::account::derived;
+use super::{in_caller, leads_to_payment, own_values};
 use crate::account::rests::Changed;
+use crate::account::{can_reach, derived, pays, tokens};
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
 use crate::data::fields::calculate;
@@ -32,12 +32,16 @@ pub(super) fn as_if_handed_back<T>(
     in_caller(ctx, |caller, call| {
         let (model, state) = (caller.model, caller.state());
         let mut then = Ctx::new(model, ctx.library, state, ctx.now, ctx.limits, &Command::Cancel);
+        // Without a payment, a call can go on to its end, where the caller hears of a new submit and asks again.
+        let may_pay = may_still_pay(ctx, caller, call);
         let mut write = |change: &Changed| {
-            let copies = sources(ctx, caller, call, change);
+            let is_submit = may_pay && change.is_submitted(ctx);
+            let copies = sources(ctx, (caller, call), change, is_submit);
             let mut around = copies.clone();
             around.retain(|name, _| {
                 own_values::value_around(state, call.branch, name).is_some_and(|it| change.was(it))
             });
+            then.suppose_submit(is_submit);
             then.set_variables(call.branch, &copies);
             then.set_variables_around(call.branch, &around);
             copies
@@ -52,8 +56,20 @@ pub(super) fn as_if_handed_back<T>(
     })
 }
 
+/// True if a called instance is at a payment or can come to one. If only its call has `pays`, any step may be that.
+fn may_still_pay(ctx: &Ctx<'_>, caller: &Ctx<'_>, call: &Activity) -> bool {
+    let from = tokens(ctx.state()).into_iter().map(|it| it.1);
+    let mut ahead = can_reach(ctx.model.definition(), from, None).into_iter();
+    pays(caller.element(call.element)) || ahead.any(|it| leads_to_payment(ctx, it.element()))
+}
+
 /// The variables of a caller that a changed one is a copy of, with its new value.
-fn sources(ctx: &Ctx<'_>, caller: &Ctx<'_>, call: &Activity, change: &Changed) -> Variables {
+fn sources(
+    ctx: &Ctx<'_>,
+    (caller, call): (&Ctx<'_>, &Activity),
+    change: &Changed,
+    is_submit: bool,
+) -> Variables {
     let (model, state) = (caller.model, caller.state());
     let Some(now) = ctx.state().variable(Instance::ROOT_BRANCH, &change.name) else {
         return Variables::new();
@@ -65,7 +81,8 @@ fn sources(ctx: &Ctx<'_>, caller: &Ctx<'_>, call: &Activity, change: &Changed) -
     let first = outer_name(model, call.element, &change.name).filter(|name| {
         is_empty(change.old())
             && is_empty(state.variable(call.branch, name))
-            && (model.field(name).is_some()
+            && (is_submit
+                || model.field(name).is_some()
                 || derived::is_expected_here(caller, name)
                 || super::left_empty_in_calls(caller).iter().any(|it| **it == **name))
     });

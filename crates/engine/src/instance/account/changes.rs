@@ -62,6 +62,13 @@ impl Instance {
         self.account.changes.get(&self.changed_at(name)).is_some_and(|it| it.is_by_person())
     }
 
+    /// Says whether the next changes come with a new submit. No fact records that, so it is only for a copy
+    /// that is read.
+    pub(crate) fn suppose_submit(&mut self, is_submit: bool) {
+        let vote = self.revision + 1;
+        self.account.writer = is_submit.then(|| Writer { vote, is_submit, ..Writer::default() });
+    }
+
     /// A table is about to set its outputs. It may not set them again, so what they were before is kept from now on.
     pub(in crate::instance) fn enter_table(&mut self) {
         if self.account.rested_at == 0 {
