@@ -21,7 +21,8 @@ pub(super) use self::comparison::is_submitted;
 pub(crate) use self::comparison::{Changed, changed};
 pub(crate) use self::guarded::guards;
 pub(super) use self::guarded::{
-    guards_source_of, is_entered_for_initiator, is_of_request, may_guard_all, was_offered_before,
+    guards_source_of, is_entered_for_initiator, is_filled_in_rework, is_of_request, may_guard_all,
+    was_offered_before,
 };
 pub(crate) use self::last_found::LastFound;
 pub(super) use self::offered::offered;

@@ -195,3 +195,25 @@ fn a_call_without_a_payment_ahead_takes_a_new_variable_to_its_end() {
         assert_eq!(family.state(), "m", "{first}");
     }
 }
+
+#[test]
+fn a_star_covers_what_she_adds_in_the_rework_of_a_call() {
+    let rework =
+        "start s -> l\nuser l who=law -> g\nxor g -> r [= decision = \"reject\"], z default
+        user r who.initiator=true -> l";
+    let rejected = |behind: &str| {
+        let mut family =
+            start(&format!("{STAR}\nCALL -> pay\n{PAY}"), &format!("{rework}\n{behind}"));
+        family.caller("complete m user=cfo");
+        family.child("complete l user=law decision=reject");
+        family
+    };
+    for (hers, of_law, wanted) in [("$fee=9000", "", "m"), ("", "$note=x", "pay")] {
+        let mut family = rejected("end z");
+        family.child(&format!("complete r user=ines {hers}; complete l user=law {of_law}"));
+        assert_eq!(family.state(), wanted);
+    }
+    let mut family = rejected("job z pays=true -> e\nend e");
+    says(&family.child("complete r user=ines $fee=9000"), "FIELD_NOT_ALLOWED");
+    says(&family.child("complete r user=ines; complete l user=law"), "offer jobs z");
+}

@@ -4,7 +4,7 @@ use expr::Value;
 
 use super::names::{handed, outer_name};
 use super::{in_caller, leads_to_payment, own_values};
-use crate::account::rests::Changed;
+use crate::account::rests::{self, Changed};
 use crate::account::{can_reach, derived, pays, tokens};
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
@@ -35,7 +35,7 @@ pub(super) fn as_if_handed_back<T>(
         // Without a payment, a call can go on to its end, where the caller hears of a new submit and asks again.
         let may_pay = may_still_pay(ctx, caller, call);
         let mut write = |change: &Changed| {
-            let is_submit = may_pay && change.is_submitted(ctx);
+            let is_submit = may_pay && is_added_to_request(ctx, change);
             let copies = sources(ctx, (caller, call), change, is_submit);
             let mut around = copies.clone();
             around.retain(|name, _| {
@@ -61,6 +61,11 @@ fn may_still_pay(ctx: &Ctx<'_>, caller: &Ctx<'_>, call: &Activity) -> bool {
     let from = tokens(ctx.state()).into_iter().map(|it| it.1);
     let mut ahead = can_reach(ctx.model.definition(), from, None).into_iter();
     pays(caller.element(call.element)) || ahead.any(|it| leads_to_payment(ctx, it.element()))
+}
+
+/// True for a change of a new submit, and for what the initiator first sends in a drawn rework.
+fn is_added_to_request(ctx: &Ctx<'_>, change: &Changed) -> bool {
+    change.is_submitted(ctx) || (!change.was_set() && rests::is_filled_in_rework(ctx, &change.name))
 }
 
 /// The variables of a caller that a changed one is a copy of, with its new value.

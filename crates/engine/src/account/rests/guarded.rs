@@ -11,7 +11,7 @@ use crate::account::{Point, by_people, called, calls, can_approve, can_reach, ch
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{Change, DECISION, Holder, Instance, Transition};
+use crate::instance::{Change, DECISION, Holder, Instance, Transition, Visit};
 use crate::key::Key;
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
@@ -149,9 +149,25 @@ pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, un
     is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
 }
 
+/// True if the initiator has added a variable to her request in a drawn rework, here or in a call that is over.
+pub(in crate::account) fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
+    let is_in_call = |visit: &Visit| {
+        let has_it = |there: &Ctx<'_>| {
+            there.state().variables().keys().any(|own| {
+                calls::outer_name(ctx.model, visit.element, own) == Some(name)
+                    && is_filled_in_rework(there, own)
+            })
+        };
+        visit.called.iter().any(|child| called::inside(ctx, *child, has_it) == Some(true))
+    };
+    is_filled_in_own_rework(ctx, name)
+        || (ctx.model.has_calls()
+            && ctx.state().visits_that_stand().into_iter().any(|it| is_in_call(it.1)))
+}
+
 /// True if the initiator has first sent a field of her draft, or a variable beside the form, in a task from which a line
 /// leads back to others. A new submit is no such rework, nor is her first time at a task that every request comes to.
-fn is_filled_in_rework(ctx: &Ctx<'_>, name: &str) -> bool {
+fn is_filled_in_own_rework(ctx: &Ctx<'_>, name: &str) -> bool {
     let sent = ctx.state().account().request().and_then(|it| Some((it, *it.sent.get(name)?)));
     let counts = || {
         is_field_of_draft(ctx, name)
