@@ -255,3 +255,30 @@ fn no_payment_passes_a_condition_that_a_total_would_meet_by_now() {
         }
     }
 }
+
+#[test]
+fn a_call_pays_no_value_for_which_an_event_beside_it_would_ask_a_guard() {
+    let (limit, guard) = ("condition==amount>1000 keep -> g", "user g who=cfo +guarded=amount");
+    let boundary = format!("boundary t on=c {limit}");
+    for (event, is_free) in [
+        (format!("{boundary}\n{guard} -> z\nend z outcome=z"), false),
+        (format!("sub p event {{\nstart t {limit}\n{guard} -> z\nend z outcome=z\n}}"), false),
+        (format!("{boundary}\nend g outcome=no rejected"), false),
+        (format!("{boundary}\njob g -> z\nend z outcome=z"), true),
+    ] {
+        let caller = format!(
+            "start s -> c\nCALL\nflow c -> a\nuser a who=audit +guarded=amount -> mail
+            job mail -> e\nend e outcome=e\n{event}"
+        );
+        for (step, act) in [("user b who=bob", "complete b user=bob"), ("job b", "complete-job b")]
+        {
+            for amount in [9000, 900] {
+                let called = format!("start s -> b\n{step} -> pay\njob pay pays=true -> e\nend e");
+                let mut family = Family::start(&caller, &called);
+                family.members[1].may_stop = true;
+                let told = family.child(&format!("{act} $amount={amount}"));
+                assert_eq!(pays(&told), is_free || amount == 900, "{event}: {told}");
+            }
+        }
+    }
+}
