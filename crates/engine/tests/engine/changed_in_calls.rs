@@ -201,3 +201,24 @@ fn a_guard_holds_however_deep_the_calls_are_nested() {
     let printed = family.run(20, "complete b user=bob $amount=900");
     assert!(printed.contains("a calling process rests on it"), "{printed}");
 }
+
+#[test]
+fn the_word_of_a_call_counts_however_many_forks_lie_around_it() {
+    let forks = String::from_iter(
+        (1..=40).map(|it| format!("and k{it} -> k{}, j{it}\nand j{it} -> j{}\n", it + 1, it - 1)),
+    );
+    let calls = |id: &str| call(&[], &[("decision", "decision")]).replace("\"c\"", id);
+    let caller = format!(
+        "start s -> k0\nand k0 -> k1, b\n{}\nflow b -> j0\n{forks}{}\nflow k41 -> j40\nand j0 -> x
+        xor x -> f [= decision = \"escalate\"], pay default\nuser f who=cfo -> pay\n{PAY}",
+        calls("\"b\""),
+        calls("\"k41\"")
+    );
+    let called = "start s -> l\nuser l who=law +words=escalate -> e\nend e";
+    for (first, second) in [(1, 2), (2, 1)] {
+        let mut family = started(&caller, called, "$amount=100");
+        family.run(first, "complete l user=law decision=escalate");
+        family.run(second, "complete l user=law decision=approve");
+        assert_eq!(family.state(), "f");
+    }
+}

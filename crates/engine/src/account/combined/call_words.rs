@@ -14,9 +14,6 @@ use crate::instance::{DECISION, Instance, Visit};
 use crate::is_refusal;
 use crate::key::LocalId;
 
-/// Words are looked for in so many forks and sub-processes inside each other.
-const DEPTH_MAX: usize = 32;
-
 /// A word, with the task that has said it or the call that has handed it back.
 pub(super) type Said = (ElementIndex, String);
 
@@ -75,7 +72,7 @@ pub(super) fn last_words(ctx: &Ctx<'_>, mut branch: LocalId, mut visits: usize) 
     let state = ctx.state();
     loop {
         let own = state.branch(branch);
-        let said = last_within(ctx, &own.path[..visits.min(own.path.len())], DEPTH_MAX);
+        let said = last_within(ctx, &own.path[..visits.min(own.path.len())]);
         match state.region(own.region).parent.filter(|_| said.is_empty()) {
             Some(parent) => (branch, visits) = (parent, state.passed_before(own.region)),
             None => return said,
@@ -83,28 +80,41 @@ pub(super) fn last_words(ctx: &Ctx<'_>, mut branch: LocalId, mut visits: usize) 
     }
 }
 
-fn last_within(ctx: &Ctx<'_>, path: &[Visit], depth: usize) -> Vec<Said> {
-    let at = |visit: &Visit| {
-        let inside = words_inside(ctx, visit, depth);
-        if !inside.is_empty() {
-            return inside;
+/// Those on a path. A fork or a sub-process speaks with the words inside it, if there are any. Forks can lie inside
+/// each other without limit, so this keeps its own stack.
+fn last_within(ctx: &Ctx<'_>, path: &[Visit]) -> Vec<Said> {
+    // With the number of words that were found before the inside of its last visit was read.
+    let (mut said, mut todo) = (Vec::new(), vec![(path, None)]);
+    while let Some((path, found_before)) = todo.pop() {
+        let Some((visit, earlier)) = path.split_last() else { continue };
+        match found_before {
+            None => {
+                todo.push((path, Some(said.len())));
+                todo.extend(paths_inside(ctx, visit).map(|it| (it, None)));
+            }
+            Some(found) if found < said.len() => {}
+            Some(_) => match own_word(ctx, visit) {
+                Some(word) => said.push((visit.element, word)),
+                None => todo.push((earlier, None)),
+            },
         }
-        // Without rules and a word, a task leaves the variable as it is.
-        let has_rules = ctx.model.has_approval_rules(visit.element);
-        let own = visit.done.as_ref().filter(|it| has_rules || it.decision.is_some());
-        let own = own.map(|_| word_at(visit).to_owned());
-        Vec::from_iter(own.or_else(|| word_of_call(ctx, visit)).map(|it| (visit.element, it)))
-    };
-    path.iter().rev().map(at).find(|it| !it.is_empty()).unwrap_or_default()
+    }
+    said
 }
 
-/// Those in the branches of a fork or a sub-process, in all runs, or in the last round of a loop.
-fn words_inside(ctx: &Ctx<'_>, visit: &Visit, depth: usize) -> Vec<Said> {
-    let Some(region) = visit.region.filter(|_| depth > 0) else { return Vec::new() };
-    let branches = ctx.state().region(region).branches.iter().rev();
+/// Without rules and a word, a task leaves the variable as it is.
+fn own_word(ctx: &Ctx<'_>, visit: &Visit) -> Option<String> {
+    let has_rules = ctx.model.has_approval_rules(visit.element);
+    let own = visit.done.as_ref().filter(|it| has_rules || it.decision.is_some());
+    own.map(|_| word_at(visit).to_owned()).or_else(|| word_of_call(ctx, visit))
+}
+
+/// Those of the branches of a fork or a sub-process, of all runs, or of the last round of a loop. The last comes first.
+fn paths_inside<'s>(ctx: &'s Ctx<'_>, visit: &Visit) -> impl Iterator<Item = &'s [Visit]> {
+    let state = ctx.state();
+    let branches = visit.region.into_iter().flat_map(|it| state.region(it).branches.iter().rev());
     let is_loop = matches!(ctx.element(visit.element).extras().repeat, Some(Repeat::Loop { .. }));
-    let last = branches.take(if is_loop { 1 } else { usize::MAX }).rev();
-    last.flat_map(|it| last_within(ctx, &ctx.state().branch(*it).path, depth - 1)).collect()
+    branches.take(if is_loop { 1 } else { usize::MAX }).map(|it| &state.branch(*it).path[..])
 }
 
 /// How a call that is over sets `decision`.
