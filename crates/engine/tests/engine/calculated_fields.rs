@@ -379,3 +379,41 @@ fn a_call_pays_no_guarded_result_that_a_worker_has_written_over() {
         assert_eq!(!family.members[1].instance.incidents().is_empty(), is_stopped, "{sent}");
     }
 }
+
+#[test]
+fn a_call_pays_no_copy_of_a_result_past_a_threshold_of_its_caller() {
+    let renamed = mapped("child", &[("in", "total", "granted")]).replace("start s -> c\n", "");
+    let computes = format!("start s -> k\n{}", script("k", "total", SUM, "b"));
+    let as_it_is = "CALL\nflow c -> e\nend e";
+    for guarded in ["total", "amount,fee"] {
+        for (call, called, name) in [
+            (renamed.as_str(), PAYS.to_owned(), "granted"),
+            (as_it_is, PAYS.replace("start s -> b", &computes), "total"),
+        ] {
+            let caller = format!(
+                "{}\nstart s -> x\nxor x -> g [= total > 1000], c default
+                user g who=cfo +guarded={guarded} -> c\n{call}",
+                form("")
+            );
+            for (sent, wanted) in [(9000, "FIELD_NOT_ALLOWED"), (50, "offer jobs pay")] {
+                let mut family = Family::start(&caller, &called);
+                says(&family.child(&format!("complete b user=bob ${name}={sent}")), wanted);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_call_pays_no_result_of_guarded_sources_that_a_worker_has_written_over() {
+    let caller = format!(
+        "{}\nstart s -> g\nuser g who=cfo +guarded=amount,fee -> c\nCALL\nflow c -> e\nend e",
+        form("")
+    );
+    for (sent, is_paid) in [("$total=9000", false), ("$total=100", true)] {
+        let mut family = Family::start(&caller, &PAYS.replace("user b who=bob", "job b"));
+        family.caller("complete g user=cfo");
+        family.members[1].may_stop = !is_paid;
+        let told = family.child(&format!("complete-job b {sent}"));
+        assert_eq!(told.contains("offer jobs pay"), is_paid, "{told}");
+    }
+}

@@ -9,7 +9,7 @@ use crate::account::{can_reach, derived, pays, tokens};
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
 use crate::data::fields::calculate;
-use crate::instance::{Activity, Instance};
+use crate::instance::{Activity, Holder, Instance};
 
 /// True if something holds in the caller after a change alone, or after it and the others. Two changes may pass a
 /// threshold that neither does.
@@ -44,6 +44,12 @@ pub(super) fn as_if_handed_back<T>(
             then.suppose_submit(is_submit);
             then.set_variables(call.branch, &copies);
             then.set_variables_around(call.branch, &around);
+            // A call pays its own copy of a calculated field, whatever the caller makes of the sources.
+            let mut paid = copies.clone();
+            paid.retain(|name, _| own_values::is_calculated(caller, name));
+            if may_pay && !paid.is_empty() {
+                then.write_as_it_is(None, Holder::Region(Instance::ROOT_REGION), paid);
+            }
             copies
         };
         for other in others.iter().filter(|it| it.name != change.name) {

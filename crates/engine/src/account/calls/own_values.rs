@@ -129,7 +129,7 @@ fn of_form(ctx: &Ctx<'_>) -> BTreeSet<String> {
     calculated.map(|it| it.name.clone()).chain(defaults.keys().map(ToString::to_string)).collect()
 }
 
-fn is_calculated(ctx: &Ctx<'_>, name: &str) -> bool {
+pub(super) fn is_calculated(ctx: &Ctx<'_>, name: &str) -> bool {
     ctx.model.field(name).is_some_and(|it| it.calculate.is_some())
 }
 

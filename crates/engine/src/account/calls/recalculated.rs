@@ -52,9 +52,11 @@ pub(in crate::account) fn recalculated(ctx: &Ctx<'_>, spot: Spot) -> Option<Entr
     (!is_waived).then(|| Entry { names, ..Entry::new(DebtKind::Value, state, spot, visit.gave) })
 }
 
-/// True if a call that pays has another value than a caller calculates and guards. That guard may have been left out.
+/// True if a call that pays has another value than a caller calculates, and that guards it or a source of it. The guard
+/// may have been left out.
 pub(super) fn is_written_over(ctx: &Ctx<'_>, name: &str) -> bool {
-    let guards = |it: &Ctx<'_>| choices::all(it).any(|node| rests::guards(it, node, name));
+    let guards =
+        |it: &Ctx<'_>| choices::all(it).any(|node| rests::guards_source_of(it, node, name));
     borrowed::is_written_over(ctx, name)
         && is_any_caller(ctx, &guards)
         && in_caller(ctx, |caller, call| leads_to_payment(caller, call.element)) == Some(true)
