@@ -222,3 +222,22 @@ fn the_word_of_a_call_counts_however_many_forks_lie_around_it() {
         assert_eq!(family.state(), "f");
     }
 }
+
+#[test]
+fn an_entry_of_an_object_passes_no_threshold_of_the_caller() {
+    let caller = format!(
+        "start s -> x\n{}\n{}\nflow c -> e",
+        ABOVE.replace("e default", "c default").replace("-> e", "-> c"),
+        call(&[("amount", "bill.sum")], &[])
+    );
+    let long = "x".repeat(600);
+    for (sum, note, is_paid) in
+        [(9000, "a", false), (900, "a", true), (100, "a", true), (9000, &*long, false)]
+    {
+        let called = format!("start s -> b\nuser b who=bob -> pay\n{PAY}");
+        let mut family = started(&caller, &called, "$amount=100");
+        let told =
+            family.child(&format!(r#"complete b user=bob $bill={{"sum":{sum},"note":"{note}"}}"#));
+        says(&told, if is_paid { "offer jobs pay" } else { "FIELD_NOT_ALLOWED" });
+    }
+}

@@ -1,5 +1,6 @@
 //! Reads a caller as if the called instance had handed its changes back already.
 
+use bpmn::Mapping;
 use expr::Value;
 
 use super::names::{handed, outer_name};
@@ -36,7 +37,10 @@ pub(super) fn as_if_handed_back<T>(
         let may_pay = may_still_pay(ctx, caller, call);
         let mut write = |change: &Changed| {
             let is_submit = may_pay && is_added_to_request(ctx, change);
-            let copies = sources(ctx, (caller, call), change, is_submit);
+            let mut copies = sources(ctx, (caller, call), change, is_submit);
+            if may_pay {
+                copies.extend(parts(ctx, (caller, call), change));
+            }
             let mut around = copies.clone();
             around.retain(|name, _| {
                 own_values::value_around(state, call.branch, name).is_some_and(|it| change.was(it))
@@ -98,4 +102,26 @@ fn sources(
                 || super::left_empty_in_calls(caller).iter().any(|it| **it == **name))
     });
     seen.map(|it| it.0).chain(first.map(Into::into)).map(|it| (it, now.clone())).collect()
+}
+
+/// The variables that a call has mapped into a changed object, with the new values of those entries.
+fn parts(ctx: &Ctx<'_>, (caller, call): (&Ctx<'_>, &Activity), change: &Changed) -> Variables {
+    let (model, now) = (caller.model, ctx.state().variable(Instance::ROOT_BRANCH, &change.name));
+    let part = |mapping: &Mapping| {
+        let (_, path) = mapping.target.split_first().filter(|it| **it.0 == *change.name)?;
+        let mut read = model.read_by_mappings(std::slice::from_ref(mapping));
+        let source = read.find(|it| !path.is_empty() && model.copies(mapping, it))?;
+        // Of a large object the account has only a digest.
+        let old = change.old().and_then(|it| entry(it, path));
+        let old = old.or_else(|| caller.state().variable(call.branch, source));
+        entry(now?, path).filter(|it| Some(*it) != old).map(|it| (source.clone(), it.clone()))
+    };
+    own_values::inputs(caller, call.element).filter_map(part).collect()
+}
+
+fn entry<'v>(object: &'v Value, path: &[String]) -> Option<&'v Value> {
+    path.iter().try_fold(object, |value, key| match value {
+        Value::Context(entries) => entries.get(key.as_str()),
+        _ => None,
+    })
 }
