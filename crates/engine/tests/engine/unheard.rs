@@ -307,3 +307,28 @@ fn neither_a_clerk_behind_an_appeal_nor_the_word_of_its_deadline_answers_a_refus
         assert!(family.state().contains("the refusal at a has led to d"), "{}", family.state());
     }
 }
+
+#[test]
+fn silence_that_is_escalated_to_nobody_approves_nothing() {
+    let by_deadline = "user a who=mia +guarded=amount deadline=PT1H/line/escalate -> x
+        xor x -> b [= decision = \"escalate\"], pay default";
+    let by_timer = "user a who=mia +guarded=amount -> pay\nboundary late on=a duration=PT1H -> b";
+    for (way, rules, wanted) in [
+        (by_deadline, "who=ines +onSelf=skip", UNHEARD),
+        (by_deadline, "who==deputy +onEmpty=pass", UNHEARD),
+        (by_deadline, "who=cfo +autoSkip==amount<500", UNHEARD),
+        (by_timer, "who=ines +onSelf=skip", UNHEARD),
+        (by_timer, "who==deputy +onEmpty=pass", UNHEARD),
+        (by_timer, "who=cfo +autoSkip==amount<500", "pay"),
+        (by_timer, "who=cfo", "b"),
+    ] {
+        let mut family =
+            started(&format!("start s -> a\n{way}\nuser b {rules} -> pay\n{PAY}"), ASKS);
+        family.caller("wait 3600000");
+        let state = family.state();
+        assert!(
+            state == wanted || (wanted == UNHEARD && state.contains(wanted)),
+            "{rules}: {state}"
+        );
+    }
+}

@@ -1,5 +1,5 @@
-//! Lines may hand a refusal, or a word such as `escalate`, to further people. Only these can answer it, so a rule that
-//! passes them does not.
+//! Lines may hand a refusal, a timeout, or a word such as `escalate`, to further people. Only these can answer it, so
+//! a rule that passes them does not.
 
 use std::collections::BTreeSet;
 
@@ -24,12 +24,12 @@ use crate::{is_refusal, people};
 /// to what an approval is for.
 pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let has_word =
-        || state.decisions().iter().any(|it| !it.decision.as_deref().is_none_or(words::is_yes));
     let is_silent = is_passed_by_deadline(ctx, visit);
-    if !(state.account().has_refusal() || ctx.model.has_calls() || has_word())
-        || !(is_silent || is_passed(ctx, visit))
-    {
+    let may_follow_appeal = state.account().has_refusal()
+        || ctx.model.has_calls()
+        || state.has_had_any_objection()
+        || lacks_people(visit);
+    if !may_follow_appeal || !(is_silent || is_passed(ctx, visit)) {
         return None;
     }
     let current = way::current(ctx.model.definition(), state, None);
@@ -37,7 +37,9 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (refused, what) = earlier.find_map(|it| {
         let refusal = refusals::lines_that_read(ctx, it).map(|lines| (lines, "refusal"));
         let word = || Some((lines_that_escalate(ctx, it, visit).filter(|_| !is_silent)?, "word"));
-        let (lines, what) = refusal.or_else(word)?;
+        let event =
+            || Some((event_that_escalates(ctx, it).filter(|_| lacks_people(visit))?, "event"));
+        let (lines, what) = refusal.or_else(word).or_else(event)?;
         is_unheard(ctx, it, lines, visit).then_some((it, what))
     })?;
     let [refused, node] = [refused.visit(state), visit].map(|it| &ctx.element(it.element).id);
@@ -48,6 +50,21 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         || visit.done.iter().any(|it| it.automatic == Some(Automatic::Skipped)))
         && back::way_back_to(state, spot) == Some(spot);
     unread(ctx, spot, Vec::new(), told, (!asks_then).then_some(Retry::Impossible))
+}
+
+/// The boundary event that has ended the task of an approver.
+fn event_that_escalates(ctx: &Ctx<'_>, task: Spot) -> Option<Spot> {
+    interrupted::event_behind(ctx, task)?;
+    let is_approver = choices::is_approver(ctx, task.visit(ctx.state()).element);
+    is_approver.then_some(Spot { index: task.index + 1, ..task })
+}
+
+/// True for a task that has passed because it had nobody to ask but the initiator.
+fn lacks_people(visit: &Visit) -> bool {
+    visit
+        .done
+        .iter()
+        .any(|it| matches!(it.automatic, Some(Automatic::Initiator | Automatic::Nobody)))
 }
 
 /// The lines that have read a word which leads to a task that an approval would spare.
@@ -191,17 +208,13 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
             && it.gave != passed.gave
             && !(is_passed(ctx, it) || is_passed_by_deadline(ctx, it) || prepares(ctx, it, passed))
     };
-    let is_for_want_of_people = passed
-        .done
-        .iter()
-        .any(|it| matches!(it.automatic, Some(Automatic::Initiator | Automatic::Nobody)));
     let may_refuse = |at: ElementIndex| {
         let mut ahead = behind(vec![Point::In(at)]).into_iter().map(|it| &ctx.element(it).kind);
         ahead.any(|it| matches!(it, ElementKind::EndEvent(end) if end.rejected))
     };
     // A payment that only the refusal leads to may be a refund.
     let is_approved = |it: &&Visit| match calls::leads_to_payment(ctx, it.element) {
-        true => ordinary.contains(&it.element) || is_for_want_of_people,
+        true => ordinary.contains(&it.element) || lacks_people(passed),
         false => {
             is_goal(ctx, it)
                 && ordinary.contains(&it.element)

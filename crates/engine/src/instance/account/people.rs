@@ -113,6 +113,11 @@ impl Instance {
         self.people().is_some_and(|it| it.objections.contains(&node))
     }
 
+    /// The same for all nodes.
+    pub(crate) fn has_had_any_objection(&self) -> bool {
+        self.people().is_some_and(|it| !it.objections.is_empty())
+    }
+
     /// A vote or a result is about to be recorded, in a task or without one.
     pub(super) fn enter_decision(&mut self, task: Option<LocalId>, word: Option<&str>) {
         let account = &mut self.account;
