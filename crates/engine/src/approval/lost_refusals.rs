@@ -240,11 +240,15 @@ pub(super) fn was_objected_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> bo
 fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
     let (state, people) = (ctx.state(), objectors(ctx, task, |_, _, it| refuses(it)));
     let items = state.task(task).into_iter().flat_map(|it| &it.items);
+    let open = &state.activities()[&task];
+    let has_item = |person: &&str| items.clone().any(|it| it.1.person() == Some(person));
+    let heir = |person| state.in_same_place(open.element, person).find(has_item);
+    let holders = BTreeSet::from_iter(people.iter().map(String::as_str).filter_map(heir));
     let (mut found, others): (Vec<_>, Vec<_>) =
         items.filter(|it| it.1.is_pending()).partition(|(id, item)| {
-            item.owner().is_some_and(|it| people.contains(it)) || state.account().has_objected(**id)
+            item.owner().is_some_and(|it| holders.contains(it))
+                || state.account().has_objected(**id)
         });
-    let open = &state.activities()[&task];
     if !repetition::is_run(state, open.branch, open.element) {
         found.extend(others.into_iter().take(people.len().saturating_sub(found.len())));
     }

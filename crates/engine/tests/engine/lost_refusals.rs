@@ -208,3 +208,24 @@ fn a_veto_against_the_same_request_outlasts_its_person() {
         says(&after(&process(rules), &acts(5)), "finished Completed");
     }
 }
+
+#[test]
+fn a_refusal_after_a_transfer_goes_back_to_the_place_that_was_transferred() {
+    for transfers in ["to=kim", "to=max; transfer l user=max to=kim"] {
+        let refusal = format!(
+            "person max; claim l user=lea groups=law; transfer l user=lea {transfers}; \
+             complete l user=kim decision=reject"
+        );
+        for rules in ["who=lea,leo", "who.groups=law", "groups=law", "users=lea,leo"] {
+            let of = |user| format!("complete l user={user} groups=law");
+            says(&asked_again(rules, &refusal, &of("leo")), "! ");
+            says(&asked_again(rules, &refusal, &of("lea")), "finished Completed");
+        }
+    }
+    let rules = "who=leo,lu,lea +mode=vote +passAt=2 +rejectAt=1";
+    let refusal = "transfer l user=lea to=kim; complete l user=kim decision=reject";
+    let others = "complete l user=leo; complete l user=lu";
+    says(&asked_again(rules, refusal, others), "= l");
+    let all = format!("{others}; complete l user=lea");
+    says(&asked_again(rules, refusal, &all), "finished Completed");
+}

@@ -1,5 +1,7 @@
 //! Who has had work as a substitute, and for whom. A work item does not tell: it keeps the name of the absent person
 //! after a transfer, and a task with one simple vote is forgotten when it ends.
+//!
+//! A transfer is entered in both directions, because the place belongs to each of its two people.
 
 use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
@@ -14,8 +16,8 @@ pub(super) struct Cover {
     pub(super) site: Site,
     substitute: String,
     absent: String,
-    /// True while the substitute has the work, or had it when the last task of the node ended. Never for an added
-    /// approver whose place has gone to another.
+    /// True while the substitute has the work, or had it when the last task of the node ended. Never for a place
+    /// that has gone to another.
     holds: bool,
 }
 
@@ -36,7 +38,8 @@ impl Instance {
         found.map(|it| it.absent.as_str())
     }
 
-    /// All who have ever stood in for a person at a node, or have had the place of an added approver before them.
+    /// All who have ever stood in for a person at a node, shared a place with them by a transfer, or had the place of
+    /// an added approver before them.
     pub(crate) fn others_in_place_of(
         &self,
         site: Site,
@@ -51,10 +54,17 @@ impl Instance {
         node: ElementIndex,
         substitute: &str,
     ) -> impl Iterator<Item = &str> {
-        let covers = self.account.seldom.iter().flat_map(|it| &it.covers);
-        covers
-            .filter(move |it| it.site.1 == node && it.substitute == substitute)
-            .map(|it| it.absent.as_str())
+        let covers = self.covers_by(node, substitute);
+        covers.filter(|it| !self.is_transfer(it)).map(|it| it.absent.as_str())
+    }
+
+    /// All from whom or to whom a place of somebody at a node has gone by transfers, oldest first.
+    pub(crate) fn transferred_with(
+        &self,
+        node: ElementIndex,
+        person: &str,
+    ) -> impl Iterator<Item = &str> {
+        self.covers_by(node, person).filter(|it| self.is_transfer(it)).map(|it| it.absent.as_str())
     }
 
     /// A person, and then all whose place at a node they have had.
@@ -63,7 +73,17 @@ impl Instance {
         node: ElementIndex,
         person: &'s str,
     ) -> impl Iterator<Item = &'s str> {
-        [person].into_iter().chain(self.ever_covered_by(node, person))
+        [person].into_iter().chain(self.covers_by(node, person).map(|it| it.absent.as_str()))
+    }
+
+    fn covers_by(&self, node: ElementIndex, person: &str) -> impl Iterator<Item = &Cover> {
+        let covers = self.account.seldom.iter().flat_map(|it| &it.covers);
+        covers.filter(move |it| it.site.1 == node && it.substitute == person)
+    }
+
+    fn is_transfer(&self, cover: &Cover) -> bool {
+        let mut back = self.covers_by(cover.site.1, &cover.absent);
+        back.any(|it| it.site == cover.site && it.absent == cover.substitute)
     }
 
     fn covers_at(&self, site: Site) -> impl Iterator<Item = &Cover> {
@@ -103,14 +123,23 @@ impl Instance {
         let (old, mut new) = (old.clone(), WorkItem::of(Default::default()));
         new.assign(to);
         self.end_covers(site, |person| holders(&old).any(|it| it == person));
+        let had = |by: &str, of: &str| Cover {
+            site,
+            substitute: by.into(),
+            absent: of.into(),
+            holds: false,
+        };
+        let (is_transfer, mut all) = (to.how == AssignedHow::Transferred, Vec::new());
+        if let Some((from, to)) = old.meant_for().filter(|_| is_transfer).zip(new.meant_for()) {
+            let earlier = self.transferred_with(site.1, from).chain([from]).filter(|it| *it != to);
+            all.extend(earlier.flat_map(|it| [had(it, to), had(to, it)]));
+        }
         if let Some((from, to)) = old.added.as_ref().and(old.person()).zip(new.meant_for()) {
-            let earlier = self.others_in_place_of(site, from).chain([from]);
-            let had =
-                |it: &str| Cover { site, substitute: it.into(), absent: to.into(), holds: false };
-            let mut all = Vec::from_iter(earlier.map(had));
+            all.extend(self.others_in_place_of(site, from).chain([from]).map(|it| had(it, to)));
+        }
+        for cover in all {
             let covers = &mut self.account.seldom().covers;
-            all.retain(|it| !covers.contains(it));
-            covers.append(&mut all);
+            covers.extend((!covers.contains(&cover)).then_some(cover));
         }
         self.begin_cover(site, &new);
     }
