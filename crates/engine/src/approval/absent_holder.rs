@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bpmn::{Approval, ElementIndex};
 
 use super::decide::{change_item, task_and_rules};
-use super::lost_refusals::{indispensable, is_of_one_of};
+use super::lost_refusals::{indispensable, is_of_one_of, objectors_at};
 use super::{substitutes, vote};
 use crate::ctx::Ctx;
 use crate::event::{
@@ -179,9 +179,13 @@ fn is_own(item: &WorkItem, user: &str) -> bool {
     item.person() == Some(user) && people::has_part(item, user)
 }
 
-/// Offers a shared vote of a task that opens again to its other candidates, if whoever had claimed it has left.
+/// Offers a shared vote of a task that opens again to its other candidates, if whoever had claimed it has left
+/// without an objection.
 pub(super) fn offer_again(ctx: &Ctx<'_>, element: ElementIndex, draft: &mut Task, item: LocalId) {
-    if draft.items[&item].owner().is_none_or(|it| ctx.library.directory().is_active(it)) {
+    let own = &draft.items[&item];
+    if own.owner().is_none_or(|it| ctx.library.directory().is_active(it))
+        || is_of_one_of(own, &objectors_at(ctx, element))
+    {
         return;
     }
     let mut offered = draft.clone();

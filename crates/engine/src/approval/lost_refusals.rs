@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex, Mode, Veto};
 
+use super::absent_holder::{assigned, vacancy};
 use super::{added_before, earlier_call, rules_of, vote};
 use crate::account::objections;
 use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::element::repetition;
-use crate::event::{BackKind, UndoneBy, VotePart};
+use crate::event::{AssignedHow, BackKind, UndoneBy, VotePart};
 use crate::instance::{Instance, ItemState, Measure, Task, Transition, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::people::Opening;
@@ -149,14 +150,19 @@ pub(super) fn hand_back(
     draft
 }
 
-/// The work item of a part that a person has in a draft. They get one that they could claim.
+/// The work item of a part that a person has in a draft. They get one that they could claim, which is vacant if they
+/// have left.
 fn take_place(
     ctx: &Ctx<'_>,
     node: ElementIndex,
     (draft, part): (&mut Task, VotePart),
     person: &str,
 ) -> Option<LocalId> {
+    let has_left = !ctx.library.directory().is_active(person);
     let may_claim = |(id, item): &(LocalId, &WorkItem)| {
+        if has_left {
+            return item.data.candidate_users.iter().any(|it| it == person);
+        }
         item.data.assignee.is_none()
             && Opening::of(node, draft, *id).check(ctx, person).is_ok()
             && (is_candidate(ctx, item, person)
@@ -164,7 +170,11 @@ fn take_place(
     };
     let claimed = draft.named_places(part).find(may_claim).map(|it| it.0);
     if let Some(item) = claimed.and_then(|id| draft.items.get_mut(&id)) {
-        Arc::make_mut(item).data.assignee = Some(person.to_owned());
+        let item = Arc::make_mut(item);
+        match has_left {
+            true => item.assign(&assigned(AssignedHow::Reassigned, vacancy(person), None)),
+            false => item.data.assignee = Some(person.to_owned()),
+        }
     }
     let is_own = |it: &WorkItem| [it.person(), it.meant_for()].contains(&Some(person));
     draft.named_places(part).find(|it| is_own(it.1)).map(|it| it.0)

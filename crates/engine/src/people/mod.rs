@@ -18,6 +18,7 @@ mod skip_rule;
 pub(crate) mod starters;
 mod named_people;
 mod leaders;
+mod leavers;
 pub(crate) mod gaps;
 pub(crate) mod reasons;
 pub(crate) mod today;
@@ -25,6 +26,7 @@ pub(crate) mod today;
 pub(crate) use earlier_work::is_submission;
 pub(crate) use initiator_rule::would_skip;
 pub(crate) use last_round::{mean_more_than, mean_others_than};
+pub(crate) use leavers::add_places_of_leavers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,9 +45,7 @@ use crate::model::Model;
 use crate::rejection::Rejection;
 
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
-pub(crate) use named_people::{
-    Heir, add_places_of_leavers, check_choice, leaders_above, next_leader, people_of,
-};
+pub(crate) use named_people::{Heir, check_choice, leaders_above, next_leader, people_of};
 pub(crate) use repeated::{guarded_now, keep_guarded};
 pub(crate) use resolver::{answered, ask, forget, has_resolver, resolver_in, resolver_of};
 

@@ -8,8 +8,7 @@ use bpmn::{
 use expr::Value;
 
 use super::gaps::{self, Gap, GapKind};
-use super::{CantFind, Desk, Found, UnitSpec, earlier_work, leaders, nobody_left, resolver};
-use crate::approval::lost_refusals;
+use super::{CantFind, Desk, UnitSpec, earlier_work, leaders, nobody_left, resolver};
 use crate::ctx::Ctx;
 use crate::data::evaluate::{
     as_name, check_no_guess, name, names, names_in_order, optional, value,
@@ -199,10 +198,11 @@ pub(super) fn without(
 }
 
 fn names_groups_or_users(who: &Who) -> bool {
-    matches!(
-        who,
-        Who::Users(_) | Who::Groups(_) | Who::Roles(_) | Who::Posts(_) | Who::Departments(_)
-    )
+    matches!(who, Who::Users(_)) || names_groups(who)
+}
+
+pub(super) fn names_groups(who: &Who) -> bool {
+    matches!(who, Who::Groups(_) | Who::Roles(_) | Who::Posts(_) | Who::Departments(_))
 }
 
 /// Lets `onEmpty` help where some participants are found and others are not. A fallback takes the
@@ -254,7 +254,7 @@ fn make_up(
     Err((IncidentCode::NoParticipant, message))
 }
 
-fn add(units: &mut Vec<UnitSpec>, participant: &Participant, found: Names) {
+pub(super) fn add(units: &mut Vec<UnitSpec>, participant: &Participant, found: Names) {
     let unit = |users, groups| UnitSpec {
         users,
         groups,
@@ -369,33 +369,6 @@ pub(crate) fn next_leader(
     })
 }
 
-/// Gives those who have objected and left the units that the rules would give them, unless a leader or a fallback has
-/// taken over.
-pub(crate) fn add_places_of_leavers(
-    ctx: &Ctx<'_>,
-    (branch, element): (LocalId, ElementIndex),
-    rules: &Approval,
-    found: &mut Found,
-) {
-    if found.fallback.is_some() {
-        return;
-    }
-    let (people, units) = (lost_refusals::indispensable(ctx, element), &mut found.units);
-    let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
-    for leaver in people.iter().filter(|it| !desk.directory.is_active(it)) {
-        let has_leaver =
-            |it: Names| it.users.contains(leaver) || it.replaced.contains(&(leaver.clone(), None));
-        let own = rules.participants.iter().find(|it| {
-            !it.as_one
-                && units.iter().any(|unit| unit.part == it.part)
-                && meant(&desk, &it.who, false).is_ok_and(has_leaver)
-        });
-        if let Some(own) = own.filter(|_| units.iter().all(|it| it.person() != Some(leaver))) {
-            add(units, own, users(vec![leaver.clone()]));
-        }
-    }
-}
-
 /// Finds the people that a rule names and who may act, each once. A group stays a group if it is one
 /// unit, or if the directory has no people.
 pub(super) fn find(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind> {
@@ -405,7 +378,7 @@ pub(super) fn find(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names
 }
 
 /// Does the same as [`find`], and keeps the people who are named and have left.
-fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind> {
+pub(super) fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind> {
     let mut found = match who {
         Who::Users(texts) => users(evaluated(desk, texts)?),
         Who::Groups(texts) if as_one => {

@@ -229,3 +229,29 @@ fn a_refusal_after_a_transfer_goes_back_to_the_place_that_was_transferred() {
     let all = format!("{others}; complete l user=lea");
     says(&asked_again(rules, refusal, &all), "finished Completed");
 }
+
+#[test]
+fn so_does_a_shared_place_and_that_of_somebody_whose_groups_are_gone() {
+    let reassigned = "reassign l to=lu user=root groups=admin reason=left; complete l user=lu";
+    for leaves in ["person lea groups=law off", "person lea off", "forget lea"] {
+        let refusal = format!("complete l user=lea groups=law decision=reject; {leaves}");
+        for rules in ["groups=law", "users=lea,leo", "who.groups=law"] {
+            let leo = "complete l user=leo groups=law";
+            says(&asked_again(rules, &refusal, leo), "! NOT_AUTHORIZED");
+            says(&asked_again(rules, &refusal, reassigned), "finished Completed");
+        }
+    }
+    let approval = "complete l user=lea groups=law; person lea off";
+    says(
+        &asked_again("groups=law", approval, "complete l user=leo groups=law"),
+        "finished Completed",
+    );
+}
+
+#[test]
+fn nobody_is_missed_who_has_left_after_a_transfer_to_a_successor() {
+    let refusal = "person kim groups=law; transfer l user=lea to=kim; person lea groups=law off; \
+                   complete l user=kim decision=reject";
+    let all = "complete l user=kim; complete l user=leo; complete l user=lu";
+    says(&asked_again("who.groups=law +mode=all", refusal, all), "finished Completed");
+}
