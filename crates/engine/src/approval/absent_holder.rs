@@ -116,7 +116,7 @@ fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool
             heir.why
         }
         _ if is_owed(ctx, element, rules, (task, item))
-            || ctx.state().is_added_too(id, &task.items[&item]) =>
+            || super::added_before::is_added_too(ctx, id, &task.items[&item]) =>
         {
             let message = format!("{user} has left; somebody has to decide in that place");
             let assigned = assigned(AssignedHow::Reassigned, vacancy(user), Some(&message));

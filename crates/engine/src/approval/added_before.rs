@@ -67,6 +67,19 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
     own.chain(super::earlier_call::added_at(ctx, node)).collect()
 }
 
+/// True if the person of a work item in an open task was added to an earlier task, and is owed although the rules name
+/// them now.
+pub(super) fn is_added_too(ctx: &Ctx<'_>, id: LocalId, item: &WorkItem) -> bool {
+    let (state, open) = (ctx.state(), &ctx.state().activities()[&id]);
+    item.added.is_none()
+        && super::step_of(state, id).is_none()
+        && still_owed(ctx, open.branch, open.element).iter().any(|it| {
+            !it.is_waived
+                && !it.is_of_step_before
+                && state.is_place_of(open.element, item, &it.person)
+        })
+}
+
 /// True if the engine has undone a node by itself, or a repeated activity around it, and has not passed that since.
 pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let around = ctx.model.around(node);

@@ -245,7 +245,7 @@ pub(crate) fn take_over_steps(ctx: &mut Ctx<'_>) {
 
 /// The added approvers for the first task of a node. The last instance that came there had them all.
 pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> {
-    if ctx.state().account().opening(node).is_some() {
+    if ctx.state().account().opening(node).is_some() && ctx.state().visits(node) > 1 {
         return Vec::new();
     }
     let mut earlier = Earlier::of(ctx).unwrap_or_default();

@@ -218,7 +218,7 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
             || !objections::unanswered_people(ctx, open.element).is_empty()
     };
     (vote::silent_vetoes(rules, task).next().is_some() && is_contested())
-        || silent.clone().any(|it| ctx.state().is_added_too(id, it))
+        || silent.clone().any(|it| added_before::is_added_too(ctx, id, it))
         || has_lost(silent.collect(), holds_back)
         || (matches!(rules.mode, Mode::Vote { .. })
             && !objecting(ctx, id).is_empty()

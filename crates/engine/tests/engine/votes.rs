@@ -489,3 +489,30 @@ fn f_01_of_two_approvals_at_the_same_instant_one_decides() {
     let winner = before.last_transition().map(|it| it.operator.as_str());
     assert_eq!(winner, Some("ann"), "the refusal carries who was first");
 }
+
+/// Ann adds Cy, all approve, and Carl's reject leads to a node. From then on the rules name Cy too.
+fn named_after_a_line(mode: &str, back_to: &str, then: &str) -> String {
+    let process = format!(
+        "start s -> d\nuser d who=dee -> a\nuser a who=ann,bob who==x {mode} -> c\nuser c who=carl -> y
+        xor y -> {back_to} [= decision = \"reject\"], e default\nend e"
+    );
+    let acts = format!(
+        "start $x=[]; complete d user=dee; add a user=ann who=cy; complete a user=cy; \
+         complete a user=ann; complete a user=bob; complete c user=carl decision=reject $x=\"cy\"; {then}"
+    );
+    crate::owed_people::after(&process, &acts)
+}
+
+#[test]
+fn an_added_approver_whom_the_rules_name_after_a_line_is_owed_for_that_round() {
+    use crate::owed_people::says;
+    let (vote, both) = ("+mode=vote +passAt=2", "complete a user=ann; complete a user=bob");
+    says(&named_after_a_line(vote, "a", both), "= a");
+    says(&named_after_a_line(vote, "d", &format!("complete d user=dee; {both}")), "= c");
+    for mode in [vote, "+mode=all"] {
+        let all = format!("{both}; complete a user=cy");
+        says(&named_after_a_line(mode, "a", &all), "= c");
+        let unnamed = format!("{all}; complete c user=carl decision=reject $x=[]; {both}");
+        says(&named_after_a_line(mode, "a", &unnamed), "= a");
+    }
+}

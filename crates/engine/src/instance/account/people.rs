@@ -69,7 +69,7 @@ pub(crate) struct AddedApprover {
     pub(crate) is_retracted: bool,
     /// The revision of their approval, if they have given one.
     pub(crate) approved_at: Option<u64>,
-    /// When they were removed, or their task ended.
+    /// When they were removed, their task ended, or the next one of that round named them.
     pub(crate) until: u64,
 }
 
@@ -197,18 +197,8 @@ impl Instance {
         added.filter(move |it| self.is_same_task(it.0, site)).map(|(site, it)| (site.0, it))
     }
 
-    /// True if the person of a work item in an open task was added to an earlier task, and is owed although the rules
-    /// name them now.
-    pub(crate) fn is_added_too(&self, id: LocalId, item: &WorkItem) -> bool {
-        self.site_of_own(id).is_some_and(|site| {
-            let mut owed =
-                self.added_at(site).filter(|it| !it.1.is_waived && !it.1.is_of_step_before);
-            owed.any(|it| self.is_place_of(site.1, item, &it.1.person))
-        })
-    }
-
     /// True if a person has a work item of a node, or has had its place.
-    fn is_place_of(&self, node: ElementIndex, item: &WorkItem, person: &str) -> bool {
+    pub(crate) fn is_place_of(&self, node: ElementIndex, item: &WorkItem, person: &str) -> bool {
         let mut holders = self.in_same_place(node, person);
         holders.any(|it| [item.person(), item.meant_for()].contains(&Some(it)))
     }
@@ -325,17 +315,18 @@ impl Instance {
                 && it.approved_at.is_some()
                 && !is_seated(it)
         };
-        // A named place can't show that its person was added too, so the account keeps that within a round.
+        // A named place can't show that its person was added too, so the account keeps that. Whether a line has
+        // begun a new round depends on the file, and is judged when the record is read.
         let is_named = |it: &AddedApprover| {
-            let is_same_round = match task.origin {
-                TaskOrigin::Back(kind) => !kind.is_of_administrator() || it.approved_at.is_none(),
-                _ => self.account.asked_again().any(|node| node == task.element),
-            };
+            let is_settled = it.approved_at.is_some()
+                && matches!(task.origin, TaskOrigin::Back(kind) if kind.is_of_administrator());
             let mut named = task.items.iter().map(|it| &it.item).filter(|it| it.added.is_none());
-            is_same_round
+            !is_settled
                 && !it.is_waived
                 && named.any(|item| self.is_place_of(site.1, item, &it.person))
         };
+        let is_same_round = matches!(task.origin, TaskOrigin::Back(_))
+            || self.account.asked_again().any(|node| node == task.element);
         let (mut added, mut removes) =
             (self.people().map(|it| it.added.clone()).unwrap_or_default(), false);
         added.retain_mut(|(at, it)| {
@@ -347,6 +338,9 @@ impl Instance {
                 return !is_seated(it);
             }
             if is_named(it) {
+                if is_same_round {
+                    it.until = self.revision;
+                }
                 return true;
             }
             it.is_waived = is_left_out(it);
