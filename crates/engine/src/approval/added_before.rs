@@ -120,6 +120,27 @@ pub(super) fn has_passed_earlier_task(
     })
 }
 
+/// A transfer does not make one person of two. If it has brought an added place to the only named approver, that goes
+/// back to the other person.
+pub(super) fn apart_from_the_only_one(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    draft: &Task,
+    owed: &[AddedApprover],
+) -> Vec<AddedApprover> {
+    let counts = vote::counting_part(crate::back::rules_of(ctx, node), draft);
+    let is_only = |person: &str| draft.named_places(counts).all(|it| is_for(it.1, person));
+    let mut owed = owed.to_vec();
+    for it in owed.iter_mut().filter(|it| !draft.items.is_empty() && is_only(&it.person)) {
+        if let Some(other) =
+            ctx.state().transferred_with(node, &it.person).last().map(str::to_owned)
+        {
+            it.person = other;
+        }
+    }
+    owed
+}
+
 /// Gives each of them a work item in a task that is about to open, unless they have one. Returns these items.
 pub(super) fn join(
     rules: &Approval,

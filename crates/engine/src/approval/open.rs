@@ -131,6 +131,7 @@ fn with_added(
     added: &[AddedApprover],
     data: &TaskData,
 ) -> Result<Task, CantFind> {
+    let added = &added_before::apart_from_the_only_one(ctx, element, &draft, added);
     let joined = added_before::join(crate::back::rules_of(ctx, element), &mut draft, added, data);
     let draft = seated(ctx, element, draft, joined);
     if !added.is_empty() && !draft.items.values().any(|it| it.is_pending()) {

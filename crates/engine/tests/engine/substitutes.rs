@@ -117,3 +117,18 @@ fn it_escalates_past_a_manager_who_is_the_substitute() {
     let acts = "person sam leader=ann; person cfo leader=sam; wait 60000; complete a user=ann";
     says(&covered("who=cfo deadline=PT1M/escalate", acts), "= c");
 }
+
+#[test]
+fn a_transfer_does_not_leave_the_only_named_approver_alone() {
+    use crate::owed_people::{after, says};
+    let process = "start s -> g\nuser g who=gus +guarded=amount -> a
+        user a who.users==if~amount=9~then~\"dan\"~else~\"ann\" +guarded=amount -> e\nend e";
+    for (transfers, other) in [("to=dan", "cy"), ("to=eve; transfer a user=eve to=dan", "eve")] {
+        let acts = format!(
+            "start $amount=1; complete g user=gus; add a user=ann who=cy; transfer a user=cy {transfers}; \
+             set $amount=9; complete g user=gus; complete a user=dan"
+        );
+        says(&after(process, &acts), "= a");
+        says(&after(process, &format!("{acts}; complete a user={other}")), "finished Completed");
+    }
+}
