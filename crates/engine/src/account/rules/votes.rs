@@ -3,6 +3,7 @@
 //! Only a decision that a person has made, and that still stands, is found here. A skip, the pass of a deadline
 //! and the move of an administrator leave none.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Text};
@@ -157,14 +158,39 @@ impl Evidence {
             let (people, undone_call) = (refused.people, call.map(|it| it.child));
             self.refusals.push(Refusal { people, moment, undone_call });
         };
-        objections::refusals(ctx, is_single).into_iter().for_each(|it| add(it, None));
+        let own = objections::refusals(ctx, is_single).into_iter().chain(forgotten(ctx));
+        own.for_each(|it| add(it, None));
         let calls = objections::calls(ctx).into_iter();
         for call in calls.filter(|it| is_undone(it.child) && is_single(ctx, it.call)) {
-            for refused in objections::refusals_in(ctx, call.child, is_single) {
+            let lost = called::inside(ctx, call.child, forgotten).unwrap_or_default();
+            for refused in
+                objections::refusals_in(ctx, call.child, is_single).into_iter().chain(lost)
+            {
                 add(refused, Some(&call));
             }
         }
     }
+}
+
+/// The undone decisions of which only the note is left, if one of them may have been a refusal. A note has no time, so
+/// each counts as made with the next decision that is known.
+fn forgotten(ctx: &Ctx<'_>) -> Vec<Refused> {
+    let state = ctx.state();
+    let Some(book) = state.account().rules().filter(|_| objections::forgets(state, 0)) else {
+        return Vec::new();
+    };
+    let passed = state.visits_that_stand().into_iter().flat_map(|it| it.1.decided.clone());
+    let open = state.activities().having(Measure::Tasks).flat_map(|it| state.votes_of(*it.0));
+    let mut known = BTreeMap::from_iter(passed.chain(open).map(|it| (it.revision, it.at)));
+    known.extend(state.decisions().iter().map(|it| (it.revision, it.at)));
+    let refused = |note: &Arc<VoteNoted>| Refused {
+        people: note.in_place_of.iter().chain([&note.by]).map(|it| it.user.clone()).collect(),
+        at: known.range(note.vote..).next().map_or(ctx.now, |it| *it.1),
+        revision: note.vote,
+    };
+    let is_lost =
+        |vote: u64| !known.contains_key(&vote) && state.lost_approvals().all(|it| it.1 != vote);
+    book.notes.values().filter(|it| is_lost(it.vote)).map(refused).collect()
 }
 
 /// False in the runs of a repeated activity.

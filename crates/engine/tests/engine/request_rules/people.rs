@@ -284,3 +284,22 @@ fn a_word_with_a_way_of_its_own_meets_no_rule() {
         run(&mut started(&file), "complete c user=fay decision=abstain; complete a user=ann");
     assert!(stopped.starts_with("pay: cfo"), "{stopped}");
 }
+
+#[test]
+fn an_approval_does_not_count_over_a_later_reject_that_is_forgotten() {
+    let file = format!(
+        "{CFO}\nstart s -> a\nuser a who=fay -> b\nuser b who=ann -> c
+        user c who=fay,bob,zed +onReject=b -> pay\n{PAY}"
+    );
+    let rounds = "complete c user=zed decision=reject; complete b user=ann; ".repeat(11);
+    for (refuser, last, wanted) in
+        [("fay", "bob", "pay: cfo"), ("fay", "fay", "pay"), ("zed", "bob", "pay")]
+    {
+        let acts = format!(
+            "complete a user=fay; complete b user=ann; complete c user={refuser} decision=reject; \
+             complete b user=ann; {rounds}complete c user={last}"
+        );
+        let place = run(&mut started(&file), &acts);
+        assert_eq!(place.split(" broken").next(), Some(wanted), "{refuser} {last}");
+    }
+}
