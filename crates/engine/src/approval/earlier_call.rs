@@ -1,5 +1,7 @@
 //! A call that is made again starts another instance. That owes what people had asked for in the earlier ones.
 
+mod same_item;
+
 use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, Resubmit};
@@ -38,8 +40,25 @@ impl Earlier {
         let parent = ctx.state().parent()?;
         called::inside(ctx, parent.instance, |caller| {
             let call = caller.state().activity(parent.call)?;
-            Self::of_call(caller, call).or_else(|| Self::of_callers(caller, call))
+            Self::of_call(caller, call, runs_around(caller, call.branch))
+                .or_else(|| Self::of_callers(caller, call))
         })?
+    }
+
+    /// The same for each earlier run that had the item of this one, wherever that was in its list.
+    fn of_item(ctx: &Ctx<'_>) -> Vec<Self> {
+        let read = |caller: &Ctx<'_>| {
+            let call = caller.state().activity(ctx.state().parent()?.call)?;
+            let of = |(runs, children): (_, Vec<Key>)| {
+                let mut earlier = Self::of_call(caller, call, runs)?;
+                earlier.instances.retain(|it| children.contains(it));
+                earlier.since_initiator.retain(|it| children.contains(it));
+                Some(earlier)
+            };
+            Some(same_item::calls(caller, call)?.into_iter().filter_map(of).collect())
+        };
+        let moved = ctx.state().parent().and_then(|it| called::inside(ctx, it.instance, read)?);
+        moved.unwrap_or_else(|| Vec::from_iter(Self::of(ctx)))
     }
 
     /// The caller may itself have begun anew. Then its earlier instances have made the call.
@@ -66,10 +85,9 @@ impl Earlier {
     }
 
     /// None if this run of the caller makes the call for the first time.
-    fn of_call(caller: &Ctx<'_>, call: &Activity) -> Option<Self> {
-        let (state, runs) = (caller.state(), runs_around(caller, call.branch));
-        if !runs.is_empty() && state.account().cut_at() == 0 && !state.account().may_have_refusal()
-        {
+    fn of_call(caller: &Ctx<'_>, call: &Activity, runs: Vec<usize>) -> Option<Self> {
+        let state = caller.state();
+        if !runs.is_empty() && is_first_walk(state) {
             return None;
         }
         let mut visits = calls_in(caller, call.element, &runs, call.visit - 1).peekable();
@@ -127,15 +145,25 @@ pub(crate) fn with_initiator_at(state: &Instance) -> u64 {
     state.account().submitted_at().max(hers.map_or(0, |it| it.revision))
 }
 
+/// True if nothing was undone or refused, so that no run owes anything of an earlier one.
+fn is_first_walk(state: &Instance) -> bool {
+    state.account().cut_at() == 0 && !state.account().may_have_refusal()
+}
+
 /// Which run a branch is in, for each repeated activity around it.
 fn runs_around(ctx: &Ctx<'_>, branch: LocalId) -> Vec<usize> {
+    places_around(ctx, branch).map(|it| it.1).collect()
+}
+
+/// The same with the branch of each run.
+fn places_around(ctx: &Ctx<'_>, branch: LocalId) -> impl Iterator<Item = (LocalId, usize)> {
     let state = ctx.state();
     let place = |branch: LocalId| {
         let region = state.region(state.branch(branch).region);
         region.activity.and(ctx.element(region.element?).extras().repeat.as_ref())?;
-        region.branches.binary_search(&branch).ok()
+        Some((branch, region.branches.binary_search(&branch).ok()?))
     };
-    state.branches_around(branch).filter_map(place).collect()
+    state.branches_around(branch).filter_map(place)
 }
 
 /// The visits of a call in these runs, from the last one down, each with the instance that it has started.
@@ -248,11 +276,17 @@ pub(super) fn added_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<AddedApprover> 
     if ctx.state().account().opening(node).is_some() && ctx.state().visits(node) > 1 {
         return Vec::new();
     }
-    let mut earlier = Earlier::of(ctx).unwrap_or_default();
-    if let Some(failed) = failed(ctx) {
-        earlier.instances = vec![failed];
-        earlier.is_same_round = true;
-    }
+    let all = match failed(ctx) {
+        Some(failed) => {
+            let earlier = Earlier::of(ctx).unwrap_or_default();
+            vec![Earlier { instances: vec![failed], is_same_round: true, ..earlier }]
+        }
+        None => Earlier::of_item(ctx),
+    };
+    all.iter().flat_map(|it| added_in(ctx, node, it)).collect()
+}
+
+fn added_in(ctx: &Ctx<'_>, node: ElementIndex, earlier: &Earlier) -> Vec<AddedApprover> {
     let refusing = refusing_at(ctx, node, &earlier.since_initiator);
     // Nobody knows any more whether a return was to come straight back. Of a reject, only the file can say so.
     let was_to_come_back = |there: &Ctx<'_>| {

@@ -516,3 +516,26 @@ fn an_added_approver_whom_the_rules_name_after_a_line_is_owed_for_that_round() {
         says(&named_after_a_line(mode, "a", &unnamed), "= a");
     }
 }
+
+#[test]
+fn an_approver_who_was_added_in_a_repeated_call_follows_its_item() {
+    let caller = "start s -> g\nuser g who=gus +guarded=people -> a
+        <callActivity id='a'><extensionElements><zeebe:calledElement processId='child'/></extensionElements>\
+        <multiInstanceLoopCharacteristics><extensionElements>\
+        <zeebe:loopCharacteristics inputCollection='=people' inputElement='p'/>\
+        </extensionElements></multiInstanceLoopCharacteristics></callActivity>\nflow a -> e\nend e";
+    for (people, with_cy) in [
+        (r#"["bob","dan"]"#, vec![true, false]),
+        (r#"["bob"]"#, vec![true]),
+        (r#"["dan","ann","eve"]"#, vec![true, false, true]),
+    ] {
+        let mut family =
+            crate::one_account::Family::of(caller, "start s -> t\nuser t who==p -> e\nend e");
+        family.caller(r#"start $people=["ann","bob"]; complete g user=gus"#);
+        family.run(2, "add t user=bob who=cy");
+        family.caller(&format!("set $people={people}; complete g user=gus"));
+        let asked = (3..family.members.len())
+            .map(|at| !family.run(at, "complete t user=cy").starts_with('!'));
+        assert_eq!(Vec::from_iter(asked), with_cy, "{people}");
+    }
+}

@@ -275,7 +275,7 @@ impl Instance {
     }
 
     /// The plan of the open repeated activity of which a branch is a run.
-    fn plan_of(&self, run: LocalId) -> Option<&LoopPlan> {
+    pub(super) fn plan_of(&self, run: LocalId) -> Option<&LoopPlan> {
         match &self.activity(self.region(self.branch(run).region).activity?)?.state {
             ActivityState::Loop(runs) => Some(&runs.plan),
             _ => None,

@@ -4,6 +4,7 @@ use expr::Value;
 
 use crate::event::{ActivityEvent, LoopPlan, RunAdded};
 use crate::instance::Instance;
+use crate::key::LocalId;
 
 use super::people::Site;
 
@@ -12,6 +13,17 @@ impl Instance {
     pub(crate) fn runs_added_at(&self, site: Site) -> impl Iterator<Item = (u64, &RunAdded)> {
         let all = self.account.seldom.iter().flat_map(|it| &it.added_runs);
         all.filter(move |it| self.is_same_task(it.0, site)).map(|it| (it.1, &it.2))
+    }
+
+    /// The places beside an open run that stand for a place among earlier items. A round of a loop keeps its place.
+    pub(crate) fn heirs_beside(
+        &self,
+        run: LocalId,
+        place: usize,
+        items: Option<&Value>,
+    ) -> Vec<usize> {
+        let plan = self.plan_of(run).filter(|it| it.total.is_some());
+        plan.map_or_else(|| vec![place], |plan| heirs(place, items, plan))
     }
 
     pub(super) fn enter_runs(&mut self, event: &ActivityEvent) {
