@@ -67,6 +67,19 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
     own.chain(super::earlier_call::added_at(ctx, node)).collect()
 }
 
+/// True if the person of a work item in an open task was added to an earlier task, and is owed although the rules name
+/// them now.
+pub(super) fn is_added_too(ctx: &Ctx<'_>, id: LocalId, item: &WorkItem) -> bool {
+    let (state, open) = (ctx.state(), &ctx.state().activities()[&id]);
+    item.added.is_none()
+        && super::step_of(state, id).is_none()
+        && still_owed(ctx, open.branch, open.element).iter().any(|it| {
+            !it.is_waived
+                && !it.is_of_step_before
+                && state.is_place_of(open.element, item, &it.person)
+        })
+}
+
 /// True if the engine has undone a node by itself, or a repeated activity around it, and has not passed that since.
 pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let around = ctx.model.around(node);
@@ -105,6 +118,27 @@ pub(super) fn has_passed_earlier_task(
             && state.account().opening(visit.element).is_some_and(|it| it.at > since)
             && earlier.contains(&Point::In(visit.element))
     })
+}
+
+/// A transfer does not make one person of two. If it has brought an added place to the only named approver, that goes
+/// back to the other person.
+pub(super) fn apart_from_the_only_one(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    draft: &Task,
+    owed: &[AddedApprover],
+) -> Vec<AddedApprover> {
+    let counts = vote::counting_part(crate::back::rules_of(ctx, node), draft);
+    let is_only = |person: &str| draft.named_places(counts).all(|it| is_for(it.1, person));
+    let mut owed = owed.to_vec();
+    for it in owed.iter_mut().filter(|it| !draft.items.is_empty() && is_only(&it.person)) {
+        if let Some(other) =
+            ctx.state().transferred_with(node, &it.person).last().map(str::to_owned)
+        {
+            it.person = other;
+        }
+    }
+    owed
 }
 
 /// Gives each of them a work item in a task that is about to open, unless they have one. Returns these items.

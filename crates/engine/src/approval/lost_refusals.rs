@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex, Mode, Veto};
 
+use super::absent_holder::{assigned, vacancy};
 use super::{added_before, earlier_call, rules_of, vote};
 use crate::account::objections;
 use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::element::repetition;
-use crate::event::{BackKind, UndoneBy, VotePart};
+use crate::event::{AssignedHow, BackKind, UndoneBy, VotePart};
 use crate::instance::{Instance, ItemState, Measure, Task, Transition, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::people::Opening;
@@ -149,14 +150,19 @@ pub(super) fn hand_back(
     draft
 }
 
-/// The work item of a part that a person has in a draft. They get one that they could claim.
+/// The work item of a part that a person has in a draft. They get one that they could claim, which is vacant if they
+/// have left.
 fn take_place(
     ctx: &Ctx<'_>,
     node: ElementIndex,
     (draft, part): (&mut Task, VotePart),
     person: &str,
 ) -> Option<LocalId> {
+    let has_left = !ctx.library.directory().is_active(person);
     let may_claim = |(id, item): &(LocalId, &WorkItem)| {
+        if has_left {
+            return item.data.candidate_users.iter().any(|it| it == person);
+        }
         item.data.assignee.is_none()
             && Opening::of(node, draft, *id).check(ctx, person).is_ok()
             && (is_candidate(ctx, item, person)
@@ -164,7 +170,11 @@ fn take_place(
     };
     let claimed = draft.named_places(part).find(may_claim).map(|it| it.0);
     if let Some(item) = claimed.and_then(|id| draft.items.get_mut(&id)) {
-        Arc::make_mut(item).data.assignee = Some(person.to_owned());
+        let item = Arc::make_mut(item);
+        match has_left {
+            true => item.assign(&assigned(AssignedHow::Reassigned, vacancy(person), None)),
+            false => item.data.assignee = Some(person.to_owned()),
+        }
     }
     let is_own = |it: &WorkItem| [it.person(), it.meant_for()].contains(&Some(person));
     draft.named_places(part).find(|it| is_own(it.1)).map(|it| it.0)
@@ -208,7 +218,7 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
             || !objections::unanswered_people(ctx, open.element).is_empty()
     };
     (vote::silent_vetoes(rules, task).next().is_some() && is_contested())
-        || silent.clone().any(|it| ctx.state().is_added_too(id, it))
+        || silent.clone().any(|it| added_before::is_added_too(ctx, id, it))
         || has_lost(silent.collect(), holds_back)
         || (matches!(rules.mode, Mode::Vote { .. })
             && !objecting(ctx, id).is_empty()
@@ -240,11 +250,15 @@ pub(super) fn was_objected_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> bo
 fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
     let (state, people) = (ctx.state(), objectors(ctx, task, |_, _, it| refuses(it)));
     let items = state.task(task).into_iter().flat_map(|it| &it.items);
+    let open = &state.activities()[&task];
+    let has_item = |person: &&str| items.clone().any(|it| it.1.person() == Some(person));
+    let heir = |person| state.in_same_place(open.element, person).find(has_item);
+    let holders = BTreeSet::from_iter(people.iter().map(String::as_str).filter_map(heir));
     let (mut found, others): (Vec<_>, Vec<_>) =
         items.filter(|it| it.1.is_pending()).partition(|(id, item)| {
-            item.owner().is_some_and(|it| people.contains(it)) || state.account().has_objected(**id)
+            item.owner().is_some_and(|it| holders.contains(it))
+                || state.account().has_objected(**id)
         });
-    let open = &state.activities()[&task];
     if !repetition::is_run(state, open.branch, open.element) {
         found.extend(others.into_iter().take(people.len().saturating_sub(found.len())));
     }
