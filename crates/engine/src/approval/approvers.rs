@@ -80,7 +80,7 @@ pub(crate) fn add_approver(
     }
     let units = units_with(task, item, &items, position);
     let after = task.with(&items, &units);
-    let turns = vote::turns(rules, &after);
+    let turns = vote::turns(ctx.element(element), rules, &after);
     for new in &mut items {
         if turns.iter().any(|(id, opens)| *id == new.id && !opens) {
             new.item.state = ItemState::Waiting;

@@ -233,7 +233,8 @@ pub(crate) fn take_turns(ctx: &mut Ctx<'_>, id: LocalId) {
         absent_holder::needed_again(ctx, id, item);
     }
     let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
-    let changed: Vec<(LocalId, bool)> = vote::turns(rules, task)
+    let node = ctx.element(ctx.state().activities()[&id].element);
+    let changed: Vec<(LocalId, bool)> = vote::turns(node, rules, task)
         .into_iter()
         .filter(|(item, opens)| task.items[item].is_open() != *opens)
         .collect();

@@ -82,7 +82,7 @@ pub(crate) fn open(
     let origin = readmission.map_or(TaskOrigin::Flow, |it| TaskOrigin::Back(it.kind));
     let directory = ctx.library.directory().revision;
     let ids = BTreeMap::from_iter(draft.items.keys().copied().zip((task.0 + 1..).map(LocalId)));
-    let (items, units) = numbered(rules, draft, &ids);
+    let (items, units) = numbered(ctx.element(element), rules, draft, &ids);
     ctx.emit(TaskOpened { task, branch, element, items, units, origin, directory, at });
     for (item, what) in heirs.into_iter().filter_map(|it| Some((*ids.get(&it.0)?, it.1))) {
         change_item(ctx, item, ItemChange::Inherited(what), None);
@@ -287,6 +287,7 @@ fn seated(ctx: &Ctx<'_>, element: ElementIndex, mut draft: Task, items: Vec<Loca
 
 /// The work items and units of a draft, with their final ids. The items whose turn it is are open.
 fn numbered(
+    node: &bpmn::Element,
     rules: &Approval,
     mut draft: Task,
     ids: &BTreeMap<LocalId, LocalId>,
@@ -294,7 +295,7 @@ fn numbered(
     let mut states: Vec<(LocalId, ItemState)> = Vec::new();
     let moot = vote::moot(rules, &draft).into_iter();
     states.extend(moot.map(|id| (id, ItemState::Closed(ClosedHow::Superseded))));
-    let turns = vote::turns(rules, &draft).into_iter();
+    let turns = vote::turns(node, rules, &draft).into_iter();
     let state = |opens| if opens { ItemState::Open } else { ItemState::Waiting };
     states.extend(turns.map(|(id, opens)| (id, state(opens))));
     for (id, state) in states {

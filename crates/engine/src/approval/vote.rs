@@ -31,6 +31,7 @@ use crate::key::{LocalId, Millis};
 use crate::{APPROVE, REJECT, RETURN, is_refusal, is_yes};
 
 pub(crate) use deadline::{needs_one_who_is_gone, stands_in_for};
+pub(crate) use order::turns;
 pub(crate) use voting::VOICES_MAX;
 pub use voting::{EqualVoters, Voice, Voting, voting};
 
@@ -516,40 +517,6 @@ pub(crate) fn moot(rules: &Approval, task: &Task) -> Vec<LocalId> {
         .iter()
         .filter(|unit| matches!(stand(rules, task, unit), Stand::Rejected | Stand::Returned));
     over.flat_map(|unit| pending(task, unit)).collect()
-}
-
-/// For each pending work item, whether it is its turn. It is if the item is the first of its unit.
-/// In a sequence, its unit must also be the first. Assistants are not part of the sequence. A lead
-/// waits for them if `leadEndsAssist` is false. A vacant place comes last.
-pub(crate) fn turns(rules: &Approval, task: &Task) -> Vec<(LocalId, bool)> {
-    let counts = counting_part(rules, task);
-    let is_pending = |unit: &&ItemUnit| stand(rules, task, unit) == Stand::Pending;
-    let assists = |unit: &ItemUnit| unit.part == VotePart::Assist && counts != VotePart::Assist;
-    let mut open_assists = task.units.iter().filter(is_pending);
-    let is_assisted = open_assists.any(assists);
-    let is_put_off = |unit: &ItemUnit| {
-        let first = pending(task, unit).next().map(|id| &task.items[&id]);
-        first.is_some_and(|item| !item.is_open() && is_vacant(item))
-    };
-    let is_another_asked =
-        || task.units.iter().filter(is_pending).any(|it| it.part == counts && !is_put_off(it));
-    let mut is_first = true;
-    let mut turns = Vec::new();
-    for unit in task.units.iter().filter(is_pending) {
-        let may_open = if assists(unit) {
-            true
-        } else if is_put_off(unit) && is_another_asked() {
-            false
-        } else {
-            let is_next = is_first || !rules.sequential;
-            is_first = false;
-            let waits_for_help = unit.part == VotePart::Lead && !rules.lead_ends_assist;
-            is_next && !(waits_for_help && is_assisted)
-        };
-        let items = pending(task, unit).enumerate();
-        turns.extend(items.map(|(place, item)| (item, may_open && place == 0)));
-    }
-    turns
 }
 
 fn pending<'t>(task: &'t Task, unit: &'t ItemUnit) -> impl Iterator<Item = LocalId> + 't {

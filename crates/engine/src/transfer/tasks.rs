@@ -69,7 +69,7 @@ impl Replay<'_> {
             true => {
                 (vec![NewItem { id, item: with_task(task) }], vec![ItemUnit::of(id)], Vec::new())
             }
-            false => seated(rules, id, ctx.now, &votes, with_task),
+            false => seated(ctx.element(element), rules, id, ctx.now, &votes, with_task),
         };
         self.items.extend(
             votes.iter().zip(&items).filter_map(|((_, stay), new)| Some(((*stay)?, new.id))),
@@ -217,8 +217,9 @@ impl Replay<'_> {
         for item in ctx.state().task(task).map(|it| vote::moot(rules, it)).unwrap_or_default() {
             change_item(ctx, item, ItemChange::Closed(ClosedHow::Superseded));
         }
+        let node = ctx.element(ctx.state().activities()[&task].element);
         for (item, opens) in
-            ctx.state().task(task).map(|it| vote::turns(rules, it)).unwrap_or_default()
+            ctx.state().task(task).map(|it| vote::turns(node, rules, it)).unwrap_or_default()
         {
             if ctx.state().is_open(item) != opens {
                 change_item(ctx, item, if opens { ItemChange::Opened } else { ItemChange::Waits });
@@ -295,6 +296,7 @@ fn pass(
 
 /// The work items and units of a task with several votes, and the votes that were cast.
 fn seated(
+    node: &bpmn::Element,
     rules: &Approval,
     task: LocalId,
     now: Millis,
@@ -326,7 +328,7 @@ fn seated(
             }),
         }
     }
-    for (id, opens) in vote::turns(rules, &draft) {
+    for (id, opens) in vote::turns(node, rules, &draft) {
         let state = if opens { ItemState::Open } else { ItemState::Waiting };
         draft.items.entry(id).and_modify(|it| Arc::make_mut(it).state = state);
     }

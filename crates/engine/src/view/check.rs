@@ -495,7 +495,7 @@ fn work_items(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
                 wrong.push(format!("task {id} is open, but its votes decide it as `{word}`"));
             }
         }
-        let turns = approval::turns(rules, task);
+        let turns = approval::turns(model.definition().element(activity.element), rules, task);
         for (item, opens) in &turns {
             if task.items[item].is_open() != *opens {
                 wrong.push(format!("work item {item} of task {id} is open out of turn, or not in"));

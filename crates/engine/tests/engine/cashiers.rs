@@ -211,3 +211,22 @@ fn a_move_says_that_the_payment_of_a_person_stays() {
         assert_eq!(printed.contains("EFFECT_STAYS: the payment at pay"), warns, "{printed}");
     }
 }
+
+#[test]
+fn no_colleague_pays_while_a_cashier_waits_for_an_added_approver() {
+    let process = "start s -> c\nuser c who=hal,ida pays=true -> e\nend e";
+    let (pays, checks) = ("complete c user=hal", "complete c user=aud");
+    for (place, first, last) in
+        [("at=after", Some(pays), checks), ("", Some(pays), checks), ("at=before", None, checks)]
+    {
+        let mut family = Family::start(process, IDLE);
+        family.caller(&format!("add c user=hal who=aud {place}"));
+        first.map(|it| family.caller(it));
+        says(&family.caller("complete c user=ida"), "! ");
+        family.caller(last);
+        if first.is_none() {
+            family.caller(pays);
+        }
+        assert_eq!(family.state(), "completed e", "{place}");
+    }
+}

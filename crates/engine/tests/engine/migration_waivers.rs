@@ -547,3 +547,11 @@ fn a_word_that_a_line_is_still_to_read_keeps_its_meaning() {
         assert_eq!(why_it_stays(&old, "approve", &new), None);
     }
 }
+
+#[test]
+fn an_undone_refusal_at_a_task_that_is_gone_is_named() {
+    let old = ROW.replace("who=bob", "who=bob +onReject=initiator");
+    let new = old.replace("-> b\nuser b", "-> law\nuser law");
+    let told = waived(&old, &format!("{AT_B}\ncomplete b user=bob decision=reject"), &new);
+    assert!(told.contains(&"b: the refusal at b is forgotten".to_owned()), "{told:?}");
+}

@@ -1,11 +1,16 @@
-//! Whoever is asked first and can stop a task is not overtaken: neither by an approval that a rule gives, nor by one that
-//! has stayed when a change has voided theirs.
+//! Whose turn it is. Whoever is asked first and can stop a task is not overtaken: neither by an approval that a rule
+//! gives, nor by one that has stayed when a change has voided theirs.
 
-use bpmn::{Approval, Mode};
+use std::sync::Arc;
 
-use super::{Stand, is_vacant, is_veto, pending, stand};
+use bpmn::{Approval, Element, Mode};
+
+use super::{
+    Stand, counting_part, is_added, is_vacant, is_veto, one_is_enough, pending, stand, wants_return,
+};
 use crate::event::{ItemUnit, VotePart};
-use crate::instance::Task;
+use crate::instance::{ItemState, Task, WorkItem};
+use crate::key::LocalId;
 
 /// True if such a person has not decided yet.
 pub(super) fn has_overtaken(rules: &Approval, task: &Task) -> bool {
@@ -28,4 +33,65 @@ pub(super) fn has_overtaken(rules: &Approval, task: &Task) -> bool {
         let mut items = pending(task, unit).map(|id| task.items[&id].as_ref());
         is_first && items.any(|it| !is_vacant(it) && (may_count || is_veto(rules, unit, it)))
     })
+}
+
+/// For each pending work item, whether it is its turn. It is if the item is the first of its unit.
+/// In a sequence, its unit must also be the first. Assistants are not part of the sequence. A lead
+/// waits for them if `leadEndsAssist` is false. A vacant place comes last.
+pub(crate) fn turns(node: &Element, rules: &Approval, task: &Task) -> Vec<(LocalId, bool)> {
+    let counts = counting_part(rules, task);
+    let is_pending = |unit: &&ItemUnit| stand(rules, task, unit) == Stand::Pending;
+    let assists = |unit: &ItemUnit| unit.part == VotePart::Assist && counts != VotePart::Assist;
+    let mut open_assists = task.units.iter().filter(is_pending);
+    let is_assisted = open_assists.any(assists);
+    let is_put_off = |unit: &ItemUnit| {
+        let first = pending(task, unit).next().map(|id| &task.items[&id]);
+        first.is_some_and(|item| !item.is_open() && is_vacant(item))
+    };
+    let is_another_asked =
+        || task.units.iter().filter(is_pending).any(|it| it.part == counts && !is_put_off(it));
+    let cashier = cashier(node, rules, task);
+    let mut is_first = true;
+    let mut turns = Vec::new();
+    for unit in task.units.iter().filter(is_pending) {
+        let may_open = if assists(unit) {
+            true
+        } else if (is_put_off(unit) && is_another_asked())
+            || cashier.is_some_and(|it| it != unit && !is_added(task, unit))
+        {
+            false
+        } else {
+            let is_next = is_first || !rules.sequential;
+            is_first = false;
+            let waits_for_help = unit.part == VotePart::Lead && !rules.lead_ends_assist;
+            is_next && !(waits_for_help && is_assisted)
+        };
+        let items = pending(task, unit).enumerate();
+        turns.extend(items.map(|(place, item)| (item, may_open && place == 0)));
+    }
+    turns
+}
+
+/// The unit of the cashier who has paid, or is about to, while a task that pays waits for added approvers. If one is
+/// enough, nobody else may pay meanwhile.
+fn cashier<'t>(node: &Element, rules: &Approval, task: &'t Task) -> Option<&'t ItemUnit> {
+    let is_awaited = |it: &Arc<WorkItem>| it.added.is_some() && it.is_pending();
+    if node.extras().pays != Some(true)
+        || !task.items.values().any(is_awaited)
+        || !one_is_enough(rules, task)
+    {
+        return None;
+    }
+    let counts = counting_part(rules, task);
+    let mut named = task.units.iter().filter(|it| it.part == counts && !is_added(task, it));
+    let items = |unit: &'t ItemUnit| unit.items.iter().map(|id| &task.items[id]);
+    let has_paid = |it: &Arc<WorkItem>| {
+        it.added.is_none()
+            && matches!(it.state, ItemState::Decided { .. })
+            && !wants_return(rules, it)
+    };
+    named
+        .clone()
+        .find(|it| items(it).any(has_paid))
+        .or_else(|| named.find(|it| items(it).any(is_awaited)))
 }

@@ -203,7 +203,7 @@ impl Versions<'_> {
         unasked.filter(|it| is_guard(new, *it)).collect()
     }
 
-    /// Decisions that stand at nodes which the new version lacks.
+    /// Decisions that stand at nodes which the new version lacks, and refusals there that are undone but not answered.
     fn forgotten(&self, state: &Instance) -> Vec<Waiver> {
         let decided = state.visits_that_stand().into_iter().flat_map(|(_, it)| &it.decided);
         let lost = decided.filter(|it| self.indexes.element(it.element).is_none());
@@ -215,7 +215,24 @@ impl Versions<'_> {
             let told = |id: &str| format!("the {what} of {} at {id} is forgotten", it.operator);
             Waiver::of(self.old.definition(), (kind, it.element, it.revision), told)
         };
-        lost.map(waiver).collect()
+        let mut found = Vec::from_iter(lost.map(waiver));
+        for it in state
+            .account()
+            .objections(|it| it.is_refusal && self.indexes.element(it.node).is_none())
+        {
+            if found
+                .iter()
+                .all(|known| (known.0.kind, known.node()) != (DebtKind::Refusal, it.node))
+            {
+                let told = |id: &str| format!("the refusal at {id} is forgotten");
+                found.push(Waiver::of(
+                    self.old.definition(),
+                    (DebtKind::Refusal, it.node, it.at),
+                    told,
+                ));
+            }
+        }
+        found
     }
 
     /// The new lines that stand for an old one: its own, and those with its condition at its source.
