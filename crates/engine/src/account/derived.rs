@@ -106,7 +106,10 @@ fn is_computed_on(ctx: &Ctx<'_>, name: &str, reader: &Visit, since: u64) -> bool
     let visits = state.visits_that_stand();
     let mut visits = visits.iter().map(|it| it.1);
     let has_written = |it: &Visit| {
-        rests::is_script(&ctx.element(it.element).kind) && (it.gave..it.left).contains(&at)
+        let source = ctx.element(it.element);
+        rests::is_script(&source.kind)
+            && (it.gave..it.left).contains(&at)
+            && !computed::is_left_to_listeners(source, name)
     };
     if !visits.clone().any(has_written) {
         return false;

@@ -19,7 +19,7 @@ use crate::instance::Instance;
 use crate::key::LocalId;
 
 pub(crate) use present_values::{ByNow, is_run, was_own};
-pub(crate) use recompute::{Anew, anew, gives, has_worker, makes};
+pub(crate) use recompute::{Anew, anew, gives, has_worker, is_left_to_listeners, makes};
 
 use recompute::{computes, is_opaque};
 

@@ -104,3 +104,21 @@ fn a_guard_with_output_mappings_hears_what_its_listener_changes_afterwards() {
     family.caller("complete-job u; complete u user=mia");
     says(&family.caller("complete-job u $amount=9000"), "VOTES_ASKED_AGAIN");
 }
+
+#[test]
+fn a_listener_behind_a_script_leaves_no_flag_of_the_old_value() {
+    let process = format!(
+        "start s -> u\n<scriptTask id=\"u\"><extensionElements><zeebe:script expression=\"= amount &gt; 1000\" \
+        resultVariable=\"big\"/><camunda:executionListener event=\"end\" class=\"l\"/></extensionElements></scriptTask>
+        flow u -> x\nxor x -> c [= big], pay default\nuser c who=cfo +guarded=amount -> pay\n{PAY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete-job u $amount=100 $note=1");
+    assert_eq!(family.state(), "pay");
+
+    let mut family = Family::start(&process, IDLE);
+    family.members[0].may_stop = true;
+    says(&family.caller("complete-job u $amount=9000"), "amount has changed since u");
+    family.caller(&format!("resolve #{}; complete-job u $amount=9000", family.incident()));
+    assert_eq!(family.state(), "c");
+}

@@ -72,6 +72,15 @@ pub(crate) fn has_worker(element: &Element) -> bool {
 
 /// Variables that an element computes, as far as the file names them.
 pub(crate) fn makes(element: &Element) -> impl Iterator<Item = &str> {
+    targets(element).filter(|_| computes(element))
+}
+
+/// True if an element has listeners, and only they can have set a variable there.
+pub(crate) fn is_left_to_listeners(element: &Element, name: &str) -> bool {
+    !element.extras().handlers.is_empty() && targets(element).all(|it| it != name)
+}
+
+fn targets(element: &Element) -> impl Iterator<Item = &str> {
     let extras = element.extras();
     let collected = match &extras.repeat {
         Some(Repeat::MultiInstance(rules)) => rules.output_collection.as_deref(),
@@ -83,8 +92,7 @@ pub(crate) fn makes(element: &Element) -> impl Iterator<Item = &str> {
         _ => &[],
     };
     let own = result_of(element).into_iter().chain(outputs.iter().map(String::as_str));
-    let all = own.chain(collected).chain(mapped);
-    all.filter(|_| computes(element))
+    own.chain(collected).chain(mapped)
 }
 
 /// Computes the results of an element again. `more` hides variables of its branch. None if it has
