@@ -21,6 +21,7 @@ use self::call_words::{Said, has_call, last_words};
 use self::inputs::Inputs;
 use super::recount::{self, Retry};
 use super::versions::can_be_judged;
+use super::weight::Weight;
 use super::{Entry, Point, calls, waivers, way, weight, words};
 use crate::approval::{verdict, vote};
 use crate::back::{Spot, rules_of};
@@ -165,6 +166,19 @@ fn disputed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     unread(ctx, spot, names, told, visit.done.is_none().then_some(Retry::Impossible))
 }
 
+/// True if a word has a way of its own behind a node, and the word that was taken in its place does not make up for that.
+fn outweighs(
+    ctx: &Ctx<'_>,
+    weigh: fn(&Ctx<'_>, ElementIndex, &str) -> Weight,
+    node: ElementIndex,
+    [word, taken]: [&str; 2],
+) -> bool {
+    let meant = weigh(ctx, node, word);
+    meant > Weight::Plain
+        && (meant > weigh(ctx, node, taken)
+            || weight::passes_over(ctx, [(node, taken), (node, word)]))
+}
+
 /// The debt of a visit that has not followed what was said, unless it is waived.
 fn unread(
     ctx: &Ctx<'_>,
@@ -236,6 +250,6 @@ fn word_at(visit: &Visit) -> &str {
     visit.done.as_ref().and_then(|it| it.decision.as_deref()).unwrap_or(APPROVE)
 }
 
-fn weight_at(ctx: &Ctx<'_>, visit: &Visit) -> weight::Weight {
+fn weight_at(ctx: &Ctx<'_>, visit: &Visit) -> Weight {
     weight::of(ctx, visit.element, word_at(visit))
 }

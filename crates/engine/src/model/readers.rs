@@ -283,6 +283,13 @@ impl Model {
         self.readers.iter().any(|it| it.texts.iter().any(|it| it == word))
     }
 
+    /// True if an expression compares a variable, or what is made of it, with this text.
+    pub(crate) fn asks_for(&self, name: &str, word: &str) -> bool {
+        let made = self.made_of(name);
+        let mut all = self.feel.values().chain(self.uel.values());
+        all.any(|it| it.texts_compared_with(|it| made.contains(it)).contains(&word))
+    }
+
     /// True if it is written in any expression.
     pub(crate) fn has_text(&self, word: &str) -> bool {
         self.feel.values().chain(self.uel.values()).any(|it| it.texts().any(|it| it == word))

@@ -78,3 +78,65 @@ fn the_word_of_a_called_process_is_not_hidden_there_or_in_its_caller() {
         says(&family.run(at, "complete-job k $decision=clear"), HIDDEN);
     }
 }
+
+const COPY: &str =
+    "<zeebe:ioMapping><zeebe:input source=\"= decision\" target=\"said\"/></zeebe:ioMapping>";
+const BY_COPY: &str = "xor x -> v [= said = \"escalate\"], pay default";
+
+#[test]
+fn a_copy_of_the_variable_hides_no_word() {
+    let inside = |first: &str| {
+        format!(
+            "sub p -> z {{\n<extensionElements>{COPY}</extensionElements>\nstart ps -> {first}\n{BY_COPY}\n{REST}\n}}\nend z"
+        )
+    };
+    let by_bob = "b\nuser b who=bob -> x";
+    for (reader, acts) in [
+        (inside("x"), ""),
+        (inside(by_bob), "; complete b user=bob"),
+        (format!("{}\n{BY_COPY}\n{REST}", script("p", "said", "decision", "x")), ""),
+        (
+            format!("{}\n{BY_COPY}\n{REST}", script("p", "said", "decision", by_bob)),
+            "; complete b user=bob",
+        ),
+    ] {
+        for (word, answer, is_hidden) in [
+            ("escalate", "$decision=clear", true),
+            ("escalate", "$decision=escalate", false),
+            ("escalate", "$note=1", false),
+            ("approve", "$decision=clear", false),
+        ] {
+            let mut family =
+                Family::start(&format!("start s -> a\n{MIA} -> k\njob k -> p\n{reader}"), IDLE);
+            family.members[0].may_stop = is_hidden;
+            family.caller(&format!(
+                "complete a user=mia decision={word}; complete-job k {answer}{acts}"
+            ));
+            assert_eq!(family.state().contains(HIDDEN), is_hidden, "{reader}: {word} {answer}");
+            if word == "escalate" && !is_hidden {
+                family.caller("complete v user=vp; complete-job pay $decision=paid");
+                says(&family.state(), "completed");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_call_does_not_get_the_variable_in_the_place_of_a_word_that_it_asks_for() {
+    let caller = format!(
+        "start s -> a\n{MIA} -> k\njob k -> c\n<callActivity id=\"c\"><extensionElements>\
+        <zeebe:calledElement processId=\"child\"/>{COPY}</extensionElements></callActivity>\nflow c -> e\nend e"
+    );
+    let asking = format!("start s -> x\n{BY_COPY}\n{REST}");
+    for (called, answer, is_hidden) in [
+        (asking.as_str(), "$decision=clear", true),
+        (&asking, "$note=1", false),
+        (IDLE, "$decision=clear", false),
+    ] {
+        let mut family = Family::start(&caller, called);
+        family.members[0].may_stop = is_hidden;
+        family.caller(&format!("complete a user=mia decision=escalate; complete-job k {answer}"));
+        assert_eq!(family.state().contains(HIDDEN), is_hidden, "{called}: {answer}");
+        assert_eq!(family.members.len() == 1, is_hidden);
+    }
+}
