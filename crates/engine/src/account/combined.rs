@@ -10,6 +10,7 @@ mod counts;
 mod grounds;
 mod hidden_words;
 pub(super) mod inputs;
+mod late_words;
 mod outcomes;
 mod said;
 pub(crate) mod verdicts;
@@ -212,6 +213,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let all = [
         disputed,
         hidden_words::overruled,
+        late_words::missed,
         outcomes::passed_over,
         outcomes::outlived,
         owed_by_lines,

@@ -347,3 +347,49 @@ fn a_task_without_rules_leaves_the_variable_that_a_call_has_set() {
         assert_eq!(family.state(), "completed off", "{before}");
     }
 }
+
+/// Either of Ann and Bob is enough, and Dan decides behind the lines.
+fn behind_complex_join(acts: &str) -> Family {
+    let text = "start s -> m\nxor m -> f\nand f -> a, b\nuser a who=ann +words=escalate,rework,urgent -> j
+        user b who=bob +words=escalate,rework,urgent -> j\ncomplex j after=activationCount~>=~1 -> x
+        xor x -> v [= decision = \"escalate\"], mend [= decision = \"rework\"], d [= decision = \"urgent\"], d default
+        user mend assignee=ines -> m\nuser v who=vp -> d\nuser d who=dan -> pay\njob pay pays=true -> e\nend e";
+    let mut family = Family::start(text, IDLE);
+    family.members[0].may_stop = true;
+    family.caller(acts);
+    family
+}
+
+#[test]
+fn a_word_that_comes_after_a_complex_join_stops_the_request_unless_the_first_has_done_as_much() {
+    for (first, late, between, stops) in [
+        ("approve", "escalate", "", true),
+        ("approve", "rework", "", true),
+        ("escalate", "rework", "complete v user=vp; ", true),
+        ("approve", "urgent", "", false),
+        ("approve", "approve", "", false),
+        ("escalate", "escalate", "complete v user=vp; ", false),
+        ("rework", "escalate", "complete mend user=ines; complete a user=ann; ", false),
+    ] {
+        let family = behind_complex_join(&format!(
+            "complete a user=ann decision={first}; complete b user=bob decision={late}; {between}complete d user=dan"
+        ));
+        let state = family.state();
+        assert!(stops || state.contains("pay"), "{first}, {late}: {state}");
+        assert_eq!(
+            state.contains("but j had gone on without it"),
+            stops,
+            "{first}, {late}: {state}"
+        );
+    }
+}
+
+#[test]
+fn a_late_word_is_settled_by_the_people_for_whom_it_asks() {
+    let mut family = behind_complex_join(
+        "complete a user=ann; complete b user=bob decision=escalate; complete d user=dan",
+    );
+    family.caller("reroute from=pay to=v groups=admin reason=so");
+    family.caller("complete v user=vp; complete d user=dan");
+    assert_eq!(family.state(), "pay");
+}
