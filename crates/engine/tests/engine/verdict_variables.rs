@@ -477,3 +477,24 @@ fn the_approval_of_a_parallel_run_pays_no_item_whose_time_is_over() {
         "completed e"
     );
 }
+
+#[test]
+fn what_an_operator_sets_for_an_open_task_outvotes_no_refusal() {
+    let (a, b) = (bound("a", "ann", ""), bound("b", "bob", ""));
+    let late = "flow b -> x\nboundary t on=b duration=PT1H -> x";
+    let appeal = format!(
+        "start s -> a\n{a}\nflow a -> y\nxor y -> b [= ok = false], x default\n{b}\n{late}\n{LINES}"
+    );
+    let either = format!(
+        "start s -> a\n{}\nflow a -> b\n{b}\n{late}\n{}",
+        a.replace("\"ok\"", "\"first\""),
+        LINES.replace("ok = true", "first = true or ok = true")
+    );
+    for process in [&appeal, &either] {
+        let mut family = started(process, "start s -> e\nend e");
+        family.members[0].may_stop = true;
+        family.caller(&format!("complete a user=ann decision=reject; set $ok=true; {HOUR}"));
+        crate::unread_answers::assert_stops(&mut family, "outvotes a refusal", "rejected refused");
+    }
+    assert_eq!(ends(&either, &format!("complete a user=ann; set $ok=true; {HOUR}")), "pay");
+}

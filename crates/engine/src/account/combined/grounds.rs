@@ -323,7 +323,7 @@ impl<'c> Round<'c> {
     }
 
     /// The task has not answered, or was cut off at this visit. The file, a worker, a message or a caller may set its
-    /// variable, and so may a deputy or somebody who overrules a refusal.
+    /// variable, and so may a deputy or somebody who overrules a refusal. An operator does not answer for an open task.
     fn doubt_of_writer(
         &self,
         ctx: &Ctx<'_>,
@@ -368,7 +368,16 @@ impl<'c> Round<'c> {
                 self.outvotes(FOREIGN).filter(|_| !is_of_this_call)
             };
         }
+        // No listener answers while its task is open.
+        let is_by_operator = |task: &Visit| {
+            state.set_by_listener_at(name) == Some(at)
+                && state
+                    .account()
+                    .opening(task.element)
+                    .is_some_and(|it| (it.at..since).contains(&at))
+        };
         match approver(ctx, &self.earlier, vote) {
+            _ if cut_off.is_some_and(is_by_operator) => self.outvotes(FOREIGN),
             _ if !change.is_by_person() => None,
             Some(own) => self
                 .refusals
