@@ -204,7 +204,7 @@ impl<'a> Ctx<'a> {
             _ => before.definition(),
         };
         Self {
-            model: model.with_outputs(library, definition, limits),
+            model: model.with_outputs(library, (definition, before), limits),
             library,
             limits,
             now,

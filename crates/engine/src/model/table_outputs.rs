@@ -7,6 +7,7 @@ use bpmn::{
 
 use super::Model;
 use crate::command::DefinitionRef;
+use crate::instance::Instance;
 use crate::library::{Library, Pick};
 use crate::limits::Limits;
 
@@ -19,22 +20,32 @@ pub(super) fn open_tables(definition: &Definition) -> Vec<ElementIndex> {
 /// True if an expression names the decision of such a task, or if that is no table which can be read.
 pub(crate) fn has_unknown_outputs(element: &Element) -> bool {
     matches!(&element.kind, ElementKind::BusinessRuleTask(it)
-        if it.mapping == DecisionMapping::Variables && it.outputs.is_empty())
+        if it.mapping == DecisionMapping::Variables
+            && (it.outputs.is_empty() || matches!(it.decision, Text::Expression(_))))
 }
 
 impl Model {
     /// This model with the outputs that those decisions have in a library. Each set of names is compiled once.
+    /// An expression names its decision by the present variables of the process.
     pub(crate) fn with_outputs(
         &self,
         library: &dyn Library,
-        own: &DefinitionRef,
+        (own, state): (&DefinitionRef, &Instance),
         limits: &Limits,
     ) -> &Self {
         if self.open_tables.is_empty() {
             return self;
         }
         let outputs = |rule: &BusinessRule| {
-            deployed_outputs(library, own, rule).unwrap_or_else(|| rule.outputs.clone())
+            let id = match &rule.decision {
+                Text::Literal(id) => Some(id.clone()),
+                Text::Expression(it) => {
+                    let named = expr::evaluate(self.program(it), &state.variables(), &limits.expr);
+                    named.ok().map(|it| it.to_text())
+                }
+            };
+            id.and_then(|id| deployed_outputs(library, own, rule, &id))
+                .unwrap_or_else(|| rule.outputs.clone())
         };
         let wanted = Vec::from_iter(self.open_rules().map(outputs));
         let mut model = self;
@@ -69,13 +80,13 @@ impl Model {
     }
 }
 
-/// None if an expression names the decision, or if the library lacks it.
+/// None if the library lacks the decision.
 fn deployed_outputs(
     library: &dyn Library,
     own: &DefinitionRef,
     rule: &BusinessRule,
+    id: &str,
 ) -> Option<Vec<String>> {
-    let Text::Literal(id) = &rule.decision else { return None };
     let pick = if rule.binding == Binding::Deployment {
         Pick::DeployedWith(own.clone())
     } else {

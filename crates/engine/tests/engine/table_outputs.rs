@@ -149,3 +149,17 @@ fn the_outputs_of_a_decision_service_are_results_too() {
     let mut family = approved(&small, ("who=ann -> x", &format!("{TO_CFO}\n{BUY}")), 9000);
     says(&family.caller("complete a user=ann $small=true"), "FIELD_NOT_ALLOWED");
 }
+
+#[test]
+fn nobody_writes_over_an_output_of_a_table_that_an_expression_names() {
+    let named = TASK.replace("Key=\"t\"", "Key=\"${which}\"");
+    let process =
+        format!("start s -> d\n{named}\nflow d -> a\nuser a who=ann -> x\n{TO_CFO}\n{BUY}");
+    let mut family = Family::of(&process, IDLE);
+    let small = table("small", &[("<= 1000", "true"), ("> 1000", "false")]);
+    family.members[0].library.deploy_decisions(small.as_bytes()).unwrap();
+    family.caller("start by=ines $amount=9000 $which=t");
+    says(&family.caller("complete a user=ann $small=true"), "FIELD_NOT_ALLOWED");
+    family.caller("complete a user=ann $small=false");
+    assert_eq!(family.state(), "c");
+}
