@@ -140,8 +140,8 @@ enum Moment<'a> {
     Computes(Spot),
     Chooses(Spot),
     Writes(&'a Change),
-    /// A variable gets an answer from an element whose visit is undone.
-    IsLeft(&'a Arc<str>, ElementIndex),
+    /// A variable gets an answer from an element whose visit is undone. None if a migration has dropped that.
+    IsLeft(&'a Arc<str>, Option<ElementIndex>),
     IsGiven(&'a Arc<str>),
     Forgets,
 }

@@ -5,6 +5,7 @@ use bpmn::{Definition, Element};
 use super::choices;
 use crate::back::Spot;
 use crate::ctx::Ctx;
+use crate::data::computed;
 use crate::flow::route;
 use crate::instance::{Decision, Visit};
 use crate::operation::migrate::words;
@@ -21,6 +22,15 @@ pub(super) fn had_other_terms(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     earlier.any(|it| {
         ctx.library.model(&it).and_then(|it| terms_in(it.definition())).as_ref() != Some(&now)
     })
+}
+
+/// True if a worker whose step a migration has dropped may have answered at a revision. The account names no step for
+/// such an answer any more.
+pub(super) fn may_be_of_dropped_worker(ctx: &Ctx<'_>, at: u64) -> bool {
+    let (state, now) = (ctx.state(), ctx.model.definition());
+    let is_dropped = |it: &Element| computed::has_worker(it) && now.find(&it.id).is_none();
+    let mut versions = state.definitions().filter_map(|it| ctx.library.model(&it));
+    at < state.migrated_at() && versions.any(|it| it.definition().elements.iter().any(is_dropped))
 }
 
 /// True unless a migration has changed what a visit would choose with the same values.

@@ -110,3 +110,27 @@ fn an_instance_stays_while_it_is_to_go_straight_back_past_a_payment() {
     family.member(0).migrate(model(&process)).unwrap();
     assert_eq!(family.state(), "b");
 }
+
+#[test]
+fn an_undone_answer_spares_no_guard_if_the_new_version_lacks_its_job() {
+    let new = format!(
+        "start s -> a\nuser a who=ann -> x\nxor x -> b [= risk = \"low\"], g default
+        user g who=cfo +guarded=amount -> b\n{REST}"
+    );
+    let old = new.replace("start s -> a", "start s -> k\njob k -> a");
+    let back = "return a user=ann to=initiator";
+    for [before, after] in [[back, "set $note=1"], ["set $note=1", back]] {
+        for amount in [100, 9000] {
+            let mut family = started(&old, ASKS);
+            family.caller(&format!("complete-job k $risk=low; {before}"));
+            family.member(0).migrate(model(&new)).unwrap();
+            family.caller(after);
+            family.caller(&format!("complete s user=ines $amount={amount}; complete a user=ann"));
+            family.caller("complete b user=fin");
+            match amount {
+                100 => assert_eq!(family.state(), "pay"),
+                _ => assert_stops(&mut family, "is left from an undone round", "g"),
+            }
+        }
+    }
+}

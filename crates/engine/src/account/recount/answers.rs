@@ -8,7 +8,7 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
 use super::{Cause, Moment, Names, Recount, is_offered};
-use crate::account::{Point, called, calls, can_approve, can_reach, choices, goes_out};
+use crate::account::{Point, called, calls, can_approve, can_reach, choices, goes_out, versions};
 use crate::ctx::Ctx;
 use crate::instance::{DECISION, Doer, EffectRecord, Given, Instance, Visit, VisitId, is_digest};
 use crate::model;
@@ -122,6 +122,11 @@ impl<'c> Recount<'c, '_> {
                 && !standing.contains(&by)
                 && !account.is_passed_over_since(by.0, at)
         };
+        // Without its visit, a write counts as undone if the flow went back, and has kept nothing that followed it.
+        let is_cut_off = |at: u64| {
+            let mut left = self.standing.iter().map(|it| it.visit(ctx.state()).left);
+            at < account.cut_at() && !left.any(|it| (at..account.cut_at()).contains(&it))
+        };
         for (name, writes) in account.given().iter().filter(|it| !self.is_of_request(it.0, it.1)) {
             let mut left_by = None;
             for &Given { at, by, is_new } in writes {
@@ -129,7 +134,13 @@ impl<'c> Recount<'c, '_> {
                     Some(by) if !is_new && is_echo(ctx, by, name, left_by) => {}
                     Some(by) if is_undone(by, at) && is_answer(ctx, by, name) => {
                         left_by = (is_new || left_by.is_some()).then_some(by.0);
-                        found.extend(left_by.map(|by| (at, 5, Moment::IsLeft(name, by))));
+                        found.extend(left_by.map(|by| (at, 5, Moment::IsLeft(name, Some(by)))));
+                    }
+                    None if is_new
+                        && is_cut_off(at)
+                        && versions::may_be_of_dropped_worker(ctx, at) =>
+                    {
+                        found.push((at, 5, Moment::IsLeft(name, None)));
                     }
                     // What the file computes of an undone answer is no new one.
                     Some(by) if computes(ctx, by.0, name) => left_by = None,
@@ -155,7 +166,7 @@ impl<'c> Recount<'c, '_> {
     }
 
     /// An undone answer counts as the value before it, or as none.
-    pub(super) fn take_back_answer(&mut self, name: &Arc<str>, by: ElementIndex, at: u64) {
+    pub(super) fn take_back_answer(&mut self, name: &Arc<str>, by: Option<ElementIndex>, at: u64) {
         let known = self.count.other.get(name);
         if known.is_some_and(|it| !it.1.is_of_answer) {
             return;
@@ -168,7 +179,7 @@ impl<'c> Recount<'c, '_> {
         let cause =
             Cause { undone_at: Some(at), is_certain, is_of_answer: true, ..Cause::default() };
         self.count.set(name, value.unwrap_or(Value::Null), cause);
-        self.givers.insert(name.clone(), by);
+        self.givers.extend(by.map(|by| (name.clone(), by)));
     }
 
     /// Somebody has set a variable. If that is the value that it had, what was made of it meanwhile is true too.

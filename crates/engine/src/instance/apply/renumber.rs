@@ -35,6 +35,11 @@ impl Instance {
         !self.earlier_versions.is_empty()
     }
 
+    /// The revision of the last migration, or zero.
+    pub(crate) fn migrated_at(&self) -> u64 {
+        self.migrated_at
+    }
+
     /// True for a visit whose work was done under an earlier version.
     pub(crate) fn is_of_earlier_version(&self, visit: &Visit) -> bool {
         visit.gave < self.migrated_at
