@@ -10,6 +10,7 @@ mod counts;
 mod grounds;
 mod hidden_words;
 pub(super) mod inputs;
+mod late_words;
 mod outcomes;
 mod said;
 pub(crate) mod verdicts;
@@ -21,6 +22,7 @@ use self::call_words::{Said, has_call, last_words};
 use self::inputs::Inputs;
 use super::recount::{self, Retry};
 use super::versions::can_be_judged;
+use super::weight::Weight;
 use super::{Entry, Point, calls, waivers, way, weight, words};
 use crate::approval::{verdict, vote};
 use crate::back::{Spot, rules_of};
@@ -165,6 +167,19 @@ fn disputed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     unread(ctx, spot, names, told, visit.done.is_none().then_some(Retry::Impossible))
 }
 
+/// True if a word has a way of its own behind a node, and the word that was taken in its place does not make up for that.
+fn outweighs(
+    ctx: &Ctx<'_>,
+    weigh: fn(&Ctx<'_>, ElementIndex, &str) -> Weight,
+    node: ElementIndex,
+    [word, taken]: [&str; 2],
+) -> bool {
+    let meant = weigh(ctx, node, word);
+    meant > Weight::Plain
+        && (meant > weigh(ctx, node, taken)
+            || weight::passes_over(ctx, [(node, taken), (node, word)]))
+}
+
 /// The debt of a visit that has not followed what was said, unless it is waived.
 fn unread(
     ctx: &Ctx<'_>,
@@ -198,6 +213,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let all = [
         disputed,
         hidden_words::overruled,
+        late_words::missed,
         outcomes::passed_over,
         outcomes::outlived,
         owed_by_lines,
@@ -236,6 +252,6 @@ fn word_at(visit: &Visit) -> &str {
     visit.done.as_ref().and_then(|it| it.decision.as_deref()).unwrap_or(APPROVE)
 }
 
-fn weight_at(ctx: &Ctx<'_>, visit: &Visit) -> weight::Weight {
+fn weight_at(ctx: &Ctx<'_>, visit: &Visit) -> Weight {
     weight::of(ctx, visit.element, word_at(visit))
 }
