@@ -210,7 +210,7 @@ fn sends_in(ctx: &Ctx<'_>, model: &Model, counts: Such<'_>) -> bool {
 }
 
 /// The process that a call has started, or else would start.
-fn process_of(ctx: &Ctx<'_>, call: ElementIndex) -> Option<DefinitionRef> {
+pub(super) fn process_of(ctx: &Ctx<'_>, call: ElementIndex) -> Option<DefinitionRef> {
     called::process(ctx, call).or_else(|| newest_called(ctx, ctx.model, call))
 }
 

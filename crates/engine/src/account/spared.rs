@@ -9,6 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, OnReject};
 use expr::Value;
 
+use super::combined::appeals::guard_as_much;
 use super::paid_before::rounds::is_key_of_payment;
 use super::recount::Retry;
 use super::{
@@ -209,15 +210,10 @@ fn stands_in(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, other: &Visit) -> bo
         return false;
     }
     let from = Point::Out(word.node);
-    let guards_as_much = || {
-        let mut names = state.variables().into_keys();
-        names.all(|it| {
-            !choices::concerns(ctx, word.node, &it, false) || choices::concerns(ctx, at, &it, false)
-        })
-    };
     !way::can_reach(definition, [from], Some(choice.element)).contains(&Point::In(at))
         || (choices::is_approver(ctx, at)
-            && (way::can_approve(definition, from, Some(at)) || guards_as_much()))
+            && (way::can_approve(definition, from, Some(at))
+                || guard_as_much(ctx, &[at], word.node)))
 }
 
 /// True if a payment is for another item, or something has changed that could answer a refusal.

@@ -89,15 +89,26 @@ fn lines_that_escalate(ctx: &Ctx<'_>, said: Spot, to: &Visit) -> Option<Spot> {
             && interrupted::has_approved(ctx, it)
             && !way::is_unmarked(ctx.element(it.element))
     });
-    let is_covered = |name: &str| {
-        let made = ctx.model.made_of(name);
-        let guards = |at| made.iter().any(|it| choices::concerns(ctx, at, it, false));
-        !choices::concerns(ctx, visit.element, name, false)
-            || approvers.iter().any(|it| guards(it.element))
-    };
-    let is_heard = !approvers.is_empty() && state.variables().keys().all(|it| is_covered(it));
+    let approvers = Vec::from_iter(approvers.iter().map(|it| it.element));
+    let is_heard = !approvers.is_empty() && guard_as_much(ctx, &approvers, visit.element);
     let asks = weight::asks_instead(ctx, visit.element, word).contains(&to.element);
     later.find(reads).filter(|_| asks && !is_heard && !people::is_submission(ctx, to.element))
+}
+
+/// True if some approvers together guard all that a node does, or what is made of it.
+pub(in crate::account) fn guard_as_much(
+    ctx: &Ctx<'_>,
+    approvers: &[ElementIndex],
+    node: ElementIndex,
+) -> bool {
+    let is_covered = |name: &str| {
+        let made = ctx.model.made_of(name);
+        approvers.iter().any(|at| made.iter().any(|it| choices::concerns(ctx, *at, it, false)))
+    };
+    ctx.state()
+        .variables()
+        .keys()
+        .all(|it| !choices::concerns(ctx, node, it, false) || is_covered(it))
 }
 
 /// True for a task that has asked nobody, or a call with only such tasks.

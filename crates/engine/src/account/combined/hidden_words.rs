@@ -1,7 +1,7 @@
 //! A worker, a message or a script may set a variable `decision`, which expressions then read. If it stands in the
 //! place of a word such as `escalate` that nothing has read yet, nobody knows which is meant.
 
-use bpmn::{ElementKind, Expression};
+use bpmn::Expression;
 use expr::Value;
 
 use super::call_words::{Said, last_words};
@@ -10,12 +10,11 @@ use super::{last_results, other_lines, outweighs, unread, word_at};
 use crate::account::recount::{Retry, history::History};
 use crate::account::{Entry, Point, called, calls, choices, derived, weight, words};
 use crate::back::Spot;
-use crate::command::{DefinitionRef, Variables};
+use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
-use crate::instance::{DECISION, Instance, Visit};
+use crate::instance::{DECISION, Visit};
 use crate::is_refusal;
-use crate::library::Pick;
 use crate::model::{Role, readers};
 
 /// The debt of the lines, the script, the mapping or the end of a called instance that has read such a variable.
@@ -96,13 +95,7 @@ fn is_copied_for(ctx: &Ctx<'_>, visit: &Visit, word: &str) -> bool {
 /// The same for a called process, and what its mappings give it.
 fn is_handed_in_for(ctx: &Ctx<'_>, visit: &Visit, word: &str) -> bool {
     let handed = calls::handed(ctx.model, visit.element, DECISION);
-    let newest = || {
-        let ElementKind::CallActivity(call) = &ctx.element(visit.element).kind else { return None };
-        let key = evaluate::text(ctx, Instance::ROOT_BRANCH, &call.called).ok()?;
-        let version = ctx.library.definition(&key, &Pick::Latest)?;
-        Some(DefinitionRef { key: key.as_str().into(), version })
-    };
-    let called = || ctx.library.model(&called::process(ctx, visit.element).or_else(newest)?);
+    let called = || ctx.library.model(&calls::process_of(ctx, visit.element)?);
     handed.iter().any(|name| name != DECISION && called().is_some_and(|it| it.asks_for(name, word)))
 }
 
