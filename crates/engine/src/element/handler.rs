@@ -2,12 +2,10 @@
 
 use bpmn::{ElementIndex, ElementKind, Moment, Text};
 
-use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::event::IncidentCode;
 use crate::instance::Stage;
 use crate::key::LocalId;
-use crate::model;
 
 use super::beans::Place;
 use super::job::{self, JobFor};
@@ -71,32 +69,6 @@ pub(crate) fn next(
 /// The job of a handler is done. The next handler follows, or the next stage.
 pub(crate) fn done(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, handler: u32) {
     go_on(ctx, (branch, element), handler, 1);
-}
-
-/// Output mappings choose among the results of the work, and hold back no change that a listener makes outside its
-/// element. Returns those of its answer, and leaves in that what the element has for itself: its own variables, the new
-/// ones of a listener before the work, and all that the mappings are about to read.
-pub(crate) fn take_changes_around(
-    ctx: &Ctx<'_>,
-    (branch, element): (LocalId, ElementIndex),
-    handler: Option<u32>,
-    answer: &mut Variables,
-) -> Variables {
-    let (state, source, mut changes) = (ctx.state(), ctx.element(element), Variables::new());
-    let listener = handler.and_then(|at| source.extras().handlers.get(at as usize));
-    let Some(listener) = listener.filter(|_| ctx.results_stay_local(element)) else {
-        return changes;
-    };
-    let is_after = Phase::of(listener.moment) == Phase::After;
-    answer.retain(|name, value| {
-        let seen = state.variable(branch, name);
-        let leaves = seen != Some(value)
-            && model::locals(source).all(|it| **it != **name)
-            && (state.holder_around(branch, name).is_some() || (is_after && seen.is_none()));
-        changes.extend(leaves.then(|| (name.clone(), value.clone())));
-        is_after || !leaves
-    });
-    changes
 }
 
 /// Runs a handler once more, because its answer is outdated.

@@ -64,8 +64,6 @@ pub(crate) fn complete(
     if awaited::complete(ctx, id, &variables) {
         return Ok(());
     }
-    let around = handler::take_changes_around(ctx, (branch, element), handler, &mut variables);
-    check_variables(ctx, Place::Around(branch), &around)?;
     ctx.emit(JobCompleted { job: id, at: ctx.now });
     region::close_attached(ctx, id);
     if let Some(place) = beans::Place::of(handler) {
@@ -85,7 +83,6 @@ pub(crate) fn complete(
     {
         return Ok(());
     }
-    ctx.set_variables_around(branch, &around);
     ctx.bring(branch, element, &variables);
     match handler {
         Some(handler) => handler::done(ctx, branch, element, handler),

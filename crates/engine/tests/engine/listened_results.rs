@@ -63,48 +63,6 @@ fn a_listener_that_has_set_nothing_has_nobody_asked_again() {
     assert_eq!(family.state(), "pay");
 }
 
-/// Mia's task `u`, with a listener at either end and an output mapping.
-fn mapped(rules: &str) -> String {
-    format!(
-        "start s -> u\n<userTask id=\"u\" quorate:assignee=\"mia\"><extensionElements>{rules}\
-        <zeebe:executionListeners><zeebe:executionListener eventType=\"start\" type=\"l\"/>\
-        <zeebe:executionListener eventType=\"end\" type=\"m\"/></zeebe:executionListeners><zeebe:ioMapping>\
-        <zeebe:output source=\"= 1\" target=\"n\"/></zeebe:ioMapping></extensionElements></userTask>"
-    )
-}
-
-#[test]
-fn output_mappings_hold_back_no_change_of_a_listener() {
-    let process = format!(
-        "{}\nflow u -> x\nxor x -> c [= amount > 1000 or big = true], pay default
-        user c who=cfo +guarded=amount -> pay\n{PAY}",
-        mapped("")
-    );
-    for (first, sent, last, wanted) in [
-        ("$amount=9000", "", "", "c"),
-        ("", "", "$amount=9000", "c"),
-        ("", "$amount=100", "$amount=9000", "c"),
-        ("", "", "$big=true", "c"),
-        ("$big=true", "", "", "pay"),
-        ("", "$amount=9000 $big=true", "$amount=9000 $big=true", "pay"),
-    ] {
-        let mut family = Family::start(&process, IDLE);
-        family.caller(&format!(
-            "complete-job u {first}; complete u user=mia {sent}; complete-job u {last}"
-        ));
-        assert_eq!(family.state(), wanted, "{first}; {sent}; {last}");
-    }
-}
-
-#[test]
-fn a_guard_with_output_mappings_hears_what_its_listener_changes_afterwards() {
-    let process =
-        format!("{}\nflow u -> pay\n{PAY}", mapped("<quorate:approval guarded=\"amount\"/>"));
-    let mut family = Family::start(&process, IDLE);
-    family.caller("complete-job u; complete u user=mia");
-    says(&family.caller("complete-job u $amount=9000"), "VOTES_ASKED_AGAIN");
-}
-
 #[test]
 fn a_listener_behind_a_script_leaves_no_flag_of_the_old_value() {
     let process = format!(
