@@ -196,8 +196,8 @@ fn has_gone_on(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, later: &[&Visit]) 
         && !later.iter().any(|it| stands_in(ctx, word, choice, it))
 }
 
-/// True for a new approver who decides in the place of a node. One in another branch does not, and one who follows anyway
-/// has to guard as much.
+/// True for a new approver who decides in the place of a node. One in another branch does not. To overrule a refusal, one
+/// who follows anyway has to guard as much.
 fn stands_in(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, other: &Visit) -> bool {
     let (state, definition, at) = (ctx.state(), ctx.model.definition(), other.element);
     let was_asked = state.decisions().iter().any(|it| it.element == at && it.revision < word.at)
@@ -212,7 +212,8 @@ fn stands_in(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, other: &Visit) -> bo
     let from = Point::Out(word.node);
     !way::can_reach(definition, [from], Some(choice.element)).contains(&Point::In(at))
         || (choices::is_approver(ctx, at)
-            && (way::can_approve(definition, from, Some(at))
+            && (!word.is_refusal
+                || way::can_approve(definition, from, Some(at))
                 || guard_as_much(ctx, &[at], word.node)))
 }
 

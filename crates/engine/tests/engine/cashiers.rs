@@ -213,20 +213,18 @@ fn a_move_says_that_the_payment_of_a_person_stays() {
 }
 
 #[test]
-fn no_colleague_pays_while_a_cashier_waits_for_an_added_approver() {
+fn no_colleague_pays_again_while_a_task_waits_for_an_added_approver() {
     let process = "start s -> c\nuser c who=hal,ida pays=true -> e\nend e";
-    let (pays, checks) = ("complete c user=hal", "complete c user=aud");
-    for (place, first, last) in
-        [("at=after", Some(pays), checks), ("", Some(pays), checks), ("at=before", None, checks)]
-    {
+    for (place, first, second) in [
+        ("at=after", "hal", "ida"),
+        ("", "hal", "ida"),
+        ("at=after", "ida", "hal"),
+        ("at=before", "ida", "hal"),
+    ] {
         let mut family = Family::start(process, IDLE);
-        family.caller(&format!("add c user=hal who=aud {place}"));
-        first.map(|it| family.caller(it));
-        says(&family.caller("complete c user=ida"), "! ");
-        family.caller(last);
-        if first.is_none() {
-            family.caller(pays);
-        }
-        assert_eq!(family.state(), "completed e", "{place}");
+        family.caller(&format!("add c user=hal who=aud {place}; complete c user={first}"));
+        says(&family.caller(&format!("complete c user={second}")), "! NOT_YOUR_TURN");
+        family.caller("complete c user=aud");
+        assert_eq!(family.state(), "completed e", "{place} {first}");
     }
 }

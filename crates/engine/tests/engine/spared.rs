@@ -305,16 +305,19 @@ fn an_undone_reject_counts_however_many_decisions_follow() {
 #[test]
 fn an_approver_who_comes_anyway_stands_in_only_behind_the_task_and_if_they_guard_as_much() {
     let gate = format!(
-        "xor g -> t [= seen != true], m default\n{SEEN}\nflow t -> a\nuser a who=cfo +guarded=amount -> m\n{PAY}"
+        "xor g -> t [= seen != true], m default\n{SEEN}\nflow t -> a\nuser a who=cfo +guarded=amount +onReject=initiator -> m\n{PAY}"
     );
     let behind = |rules| format!("start s -> g\n{gate}\nxor m -> b\nuser b who=bob {rules} -> pay");
     let beside = format!(
         "start s -> f\nand f -> g, b\n{gate}\nxor m -> j\nand j -> pay
         user b who=bob +guarded=amount back.outOfParallel=true -> j"
     );
+    let (rejects, returns) =
+        ("complete a user=cfo decision=reject", "return a user=cfo to=initiator");
     for (model, sent_back, is_paid) in [
-        (behind("+mode=any"), "return a user=cfo to=initiator", false),
-        (behind("+guarded=amount"), "return a user=cfo to=initiator", true),
+        (behind("+mode=any"), rejects, false),
+        (behind("+guarded=amount"), rejects, true),
+        (behind("+mode=any"), returns, true),
         (beside, "return b user=bob to=initiator siblings=cancel", false),
     ] {
         let mut family = start(&model, IDLE);
@@ -361,6 +364,50 @@ fn a_flag_that_the_new_request_has_set_is_no_leftover() {
         family.caller(commands);
         assert!(family.state().contains(wanted), "{condition}: {}", family.state());
     }
+}
+
+#[test]
+fn nor_is_a_new_outcome_a_new_sum_or_a_flag_behind_a_new_decision() {
+    let threshold = "xor g -> a [= amount > 50], pay default";
+    let ways = [
+        "CALL\nflow c -> g\nxor g -> pay [= calledOutcome = \"small\"], a default".to_owned(),
+        format!("eval c do==amount*2 result=amount -> g\n{threshold}"),
+        "user c who=max -> h\nxor h -> t [= decisions.c = \"approve\"], a default
+        eval t do==true result=need -> k\nxor k -> g [= amount > 50], u default
+        eval u do==false result=need -> g\nxor g -> a [= need], pay default"
+            .to_owned(),
+    ];
+    let called = "start s -> x\nxor x -> big [= amount > 50], small default
+        end big outcome=big\nend small outcome=small";
+    for way in ways {
+        let model = format!("start s -> c\n{way}\nuser a who=cfo +guarded=amount -> pay\n{PAY}");
+        let mut family = Family::start(&model, called);
+        for command in ["return a user=cfo to=initiator; complete s user=ines $amount=10", ""] {
+            if family.state() == "c" {
+                family.caller("complete c user=max decision=approve");
+            }
+            if !command.is_empty() {
+                family.caller(command);
+            }
+        }
+        assert_eq!(family.state(), "pay", "{way}");
+    }
+}
+
+#[test]
+fn a_flag_that_follows_from_any_old_result_is_one() {
+    let mut family = start(
+        &format!(
+            "start s -> h\nxor h -> yes [= status = \"seen\"], no default
+            eval yes do==true result=known -> g\neval no do==false result=known -> g
+            xor g -> pay [= known], a default\nuser a who=cfo +guarded=amount -> t
+            eval t do==\"seen\" result=status -> x\nxor x -> fix [= decision = \"reject\"], pay default
+            user fix assignee=ines -> h\n{PAY}"
+        ),
+        IDLE,
+    );
+    family.caller("complete a user=cfo decision=reject; complete fix user=ines");
+    assert!(family.state().contains(STOP), "{}", family.state());
 }
 
 #[test]

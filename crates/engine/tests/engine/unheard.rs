@@ -332,3 +332,14 @@ fn silence_that_is_escalated_to_nobody_approves_nothing() {
         );
     }
 }
+
+#[test]
+fn a_late_approval_answers_a_timer_that_has_found_nobody() {
+    let process = format!(
+        "start s -> a\nuser a who=mia +guarded=amount -> pay\nboundary late on=a duration=PT1H -> b
+        user b who==deputy +onEmpty=pass -> a\n{PAY}"
+    );
+    let mut family = started(&process, ASKS);
+    family.caller("wait 3600000; complete a user=mia");
+    assert_eq!(family.state(), "pay");
+}

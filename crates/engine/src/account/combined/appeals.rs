@@ -28,7 +28,7 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let may_follow_appeal = state.account().has_refusal()
         || ctx.model.has_calls()
         || state.has_had_any_objection()
-        || lacks_people(visit);
+        || has_found_nobody(visit);
     if !may_follow_appeal || !(is_silent || is_passed(ctx, visit)) {
         return None;
     }
@@ -37,8 +37,7 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (refused, what) = earlier.find_map(|it| {
         let refusal = refusals::lines_that_read(ctx, it).map(|lines| (lines, "refusal"));
         let word = || Some((lines_that_escalate(ctx, it, visit).filter(|_| !is_silent)?, "word"));
-        let event =
-            || Some((event_that_escalates(ctx, it).filter(|_| lacks_people(visit))?, "event"));
+        let event = || Some((event_that_escalates(ctx, it, visit)?, "event"));
         let (lines, what) = refusal.or_else(word).or_else(event)?;
         is_unheard(ctx, it, lines, visit).then_some((it, what))
     })?;
@@ -52,15 +51,16 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     unread(ctx, spot, Vec::new(), told, (!asks_then).then_some(Retry::Impossible))
 }
 
-/// The boundary event that has ended the task of an approver.
-fn event_that_escalates(ctx: &Ctx<'_>, task: Spot) -> Option<Spot> {
-    interrupted::event_behind(ctx, task)?;
-    let is_approver = choices::is_approver(ctx, task.visit(ctx.state()).element);
-    is_approver.then_some(Spot { index: task.index + 1, ..task })
+/// The boundary event that has ended the task of an approver, if it has led to a task without people.
+fn event_that_escalates(ctx: &Ctx<'_>, task: Spot, to: &Visit) -> Option<Spot> {
+    interrupted::event_behind(ctx, task).filter(|_| has_found_nobody(to))?;
+    let node = task.visit(ctx.state()).element;
+    let is_owed = choices::is_approver(ctx, node) && !is_heard(ctx, node, to);
+    is_owed.then_some(Spot { index: task.index + 1, ..task })
 }
 
 /// True for a task that has passed because it had nobody to ask but the initiator.
-fn lacks_people(visit: &Visit) -> bool {
+fn has_found_nobody(visit: &Visit) -> bool {
     visit
         .done
         .iter()
@@ -82,17 +82,23 @@ fn lines_that_escalate(ctx: &Ctx<'_>, said: Spot, to: &Visit) -> Option<Spot> {
     };
     let mut later =
         (said.index..state.branch(said.branch).path.len()).map(|index| Spot { index, ..said });
-    // Unlike a refusal, such a word leaves the request to whoever approves next, and guards as much.
-    let mut approvers = said::standing(ctx);
-    approvers.retain(|it| {
-        it.gave > to.gave
+    let asks = weight::asks_instead(ctx, visit.element, word).contains(&to.element);
+    later.find(reads).filter(|_| {
+        asks && !is_heard(ctx, visit.element, to) && !people::is_submission(ctx, to.element)
+    })
+}
+
+/// Unlike a refusal, a word or a timeout at a node leaves the request to whoever approves behind the passed task, and
+/// guards as much.
+fn is_heard(ctx: &Ctx<'_>, node: ElementIndex, passed: &Visit) -> bool {
+    let mut later = said::standing(ctx);
+    later.retain(|it| {
+        it.gave > passed.gave
             && interrupted::has_approved(ctx, it)
             && !way::is_unmarked(ctx.element(it.element))
     });
-    let approvers = Vec::from_iter(approvers.iter().map(|it| it.element));
-    let is_heard = !approvers.is_empty() && guard_as_much(ctx, &approvers, visit.element);
-    let asks = weight::asks_instead(ctx, visit.element, word).contains(&to.element);
-    later.find(reads).filter(|_| asks && !is_heard && !people::is_submission(ctx, to.element))
+    let approvers = Vec::from_iter(later.iter().map(|it| it.element));
+    !approvers.is_empty() && guard_as_much(ctx, &approvers, node)
 }
 
 /// True if some approvers together guard all that a node does, or what is made of it.
@@ -225,7 +231,7 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
     };
     // A payment that only the refusal leads to may be a refund.
     let is_approved = |it: &&Visit| match calls::leads_to_payment(ctx, it.element) {
-        true => ordinary.contains(&it.element) || lacks_people(passed),
+        true => ordinary.contains(&it.element) || has_found_nobody(passed),
         false => {
             is_goal(ctx, it)
                 && ordinary.contains(&it.element)

@@ -8,13 +8,17 @@ use expr::Value;
 
 use super::{LastWord, is_hers, is_new_request, spots};
 use crate::account::paid_before::rounds::is_key_of_payment;
-use crate::account::{Point, by_people, calls, choices, has_effect, objections, rests, way};
+use crate::account::{
+    Point, by_people, calls, choices, has_effect, interrupted, objections, rests, way,
+};
 use crate::approval::earlier_call;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{Activity, DECISION, Instance, Transition, Visit, is_digest};
+use crate::instance::{
+    Activity, DECISION, Instance, OUTCOME_VARIABLES, Transition, Visit, is_digest,
+};
 use crate::key::LocalId;
 use crate::model;
 
@@ -106,39 +110,76 @@ fn own(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
 }
 
 /// A flag is no leftover if the present way to the node has set it, unless that way has read something from before.
-fn without_fresh_flags(ctx: &Ctx<'_>, word: LastWord, all: Variables) -> Variables {
-    if all.is_empty() {
-        return all;
+fn without_fresh_flags(ctx: &Ctx<'_>, word: LastWord, mut values: Variables) -> Variables {
+    if values.is_empty() {
+        return values;
     }
-    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let state = ctx.state();
     let mut visits = Vec::from_iter(spots(state).map(|it| it.visit(state)));
     visits.sort_by_key(|it| it.gave);
-    let leads_to = |from: &Visit, to| {
-        way::straight_on(definition, Point::Out(from.element)).contains(&Point::In(to))
-    };
-    let is_present = |it: &&Visit| {
-        let mut later = visits.iter().filter(|later| later.gave > it.gave.max(word.at));
-        leads_to(it, word.node)
-            && (it.gave > word.at
-                || later.all(|later| later.element != it.element && !leads_to(later, it.element)))
-    };
-    let present = Vec::from_iter(visits.iter().copied().filter(is_present));
+    let present = present_way(ctx, word, &visits);
+    let is_present = |visit: &Visit| present.iter().any(|it| it.gave == visit.gave);
     let is_fresh = |name: &str| {
-        let maker = visits.iter().rfind(|it| calls::computes(ctx, ctx.model, it.element, name));
-        !ctx.model.builds_on(name)
-            && !by_people::have_set(ctx, name)
-            && maker.is_some_and(|maker| present.iter().any(|it| it.gave == maker.gave))
+        let last = visits.iter().rfind(|it| has_given(ctx, it, name));
+        last.is_some_and(|it| is_present(it))
+            && (!ctx.model.builds_on(name) || has_begun_anew(ctx, word, &present, name))
     };
-    let mut old = all.clone();
-    old.retain(|name, _| !is_fresh(name));
-    let is_first =
-        |at| present.iter().all(|it| it.done.is_none() || !(word.at..=at).contains(&it.gave));
+    let results =
+        state.account().given().iter().map(|it| it.0).filter(|it| !by_people::have_set(ctx, it));
+    let is_old = |name: &&Arc<str>| by_people::have_set(ctx, name) || !is_fresh(name);
+    let mut old = Vec::from_iter(results.chain(values.keys()).filter(is_old).map(|it| &**it));
+    // The decisions of earlier rounds stand if a line has led back.
+    let has_old_decision =
+        visits.iter().any(|it| it.gave <= word.at && interrupted::has_refused(ctx, it));
+    old.extend(has_old_decision.then_some(DECISIONS));
+    let first_vote = present
+        .iter()
+        .find(|it| it.gave > word.at && it.done.is_some())
+        .map_or(u64::MAX, |it| it.gave);
     let looks_back = present.iter().filter(|it| it.gave > word.at).any(|it| {
-        let last_word = is_first(it.gave).then_some(DECISION);
-        let mut names = old.keys().map(|it| &**it).chain([DECISIONS]).chain(last_word);
+        let mut names = old
+            .iter()
+            .copied()
+            .chain((has_old_decision && it.gave <= first_vote).then_some(DECISION));
         names.any(|name| ctx.model.choosing_by(name).contains(&it.element))
     });
-    if looks_back { all } else { old }
+    if !looks_back {
+        values.retain(|name, _| is_old(&name));
+    }
+    values
+}
+
+/// The visits on the way to a node since its word, and the earlier ones that the flow has not gone back over.
+fn present_way<'v>(ctx: &Ctx<'_>, word: LastWord, visits: &[&'v Visit]) -> Vec<&'v Visit> {
+    let leads_to = |from: &Visit, to| {
+        way::straight_on(ctx.model.definition(), Point::Out(from.element)).contains(&Point::In(to))
+    };
+    let is_repeated = |old: &Visit| {
+        let mut later = visits.iter().filter(|it| it.gave > word.at);
+        later.any(|it| it.element == old.element || leads_to(it, old.element))
+    };
+    let is_present =
+        |it: &&Visit| leads_to(it, word.node) && (it.gave > word.at || !is_repeated(it));
+    visits.iter().copied().filter(is_present).collect()
+}
+
+/// True if a visit has computed a variable, or has got it as an answer.
+fn has_given(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    let mut writes = ctx.state().account().given().get(name).into_iter().flatten();
+    writes.any(|it| it.by == Some((visit.element, visit.number)))
+        || calls::computes(ctx, ctx.model, visit.element, name)
+        || (!visit.called.is_empty() && OUTCOME_VARIABLES.contains(&name))
+}
+
+/// True if a person or a step has given a count or sum a new first value since a word.
+fn has_begun_anew(ctx: &Ctx<'_>, word: LastWord, present: &[&Visit], name: &str) -> bool {
+    let resets = |it: &&Visit| {
+        it.gave > word.at
+            && calls::computes(ctx, ctx.model, it.element, name)
+            && ctx.model.building_on(name).iter().all(|step| step.0 != it.element)
+    };
+    let mut changes = ctx.state().account().changes_since(word.at).filter(|it| it.is_by_person());
+    present.iter().any(resets) || changes.any(|it| it.before.iter().any(|it| &*it.0 == name))
 }
 
 /// Those that a call hands in, also from further up.

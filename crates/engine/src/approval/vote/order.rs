@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::{Approval, Element, Mode};
 
 use super::{
-    Stand, counting_part, is_added, is_vacant, is_veto, one_is_enough, pending, stand, wants_return,
+    Stand, counting_part, is_vacant, is_veto, one_is_enough, pending, stand, wants_return,
 };
 use crate::event::{ItemUnit, VotePart};
 use crate::instance::{ItemState, Task, WorkItem};
@@ -50,15 +50,13 @@ pub(crate) fn turns(node: &Element, rules: &Approval, task: &Task) -> Vec<(Local
     };
     let is_another_asked =
         || task.units.iter().filter(is_pending).any(|it| it.part == counts && !is_put_off(it));
-    let cashier = cashier(node, rules, task);
+    let is_paid = is_paid(node, rules, task);
     let mut is_first = true;
     let mut turns = Vec::new();
     for unit in task.units.iter().filter(is_pending) {
         let may_open = if assists(unit) {
             true
-        } else if (is_put_off(unit) && is_another_asked())
-            || cashier.is_some_and(|it| it != unit && !is_added(task, unit))
-        {
+        } else if is_put_off(unit) && is_another_asked() {
             false
         } else {
             let is_next = is_first || !rules.sequential;
@@ -66,32 +64,27 @@ pub(crate) fn turns(node: &Element, rules: &Approval, task: &Task) -> Vec<(Local
             let waits_for_help = unit.part == VotePart::Lead && !rules.lead_ends_assist;
             is_next && !(waits_for_help && is_assisted)
         };
-        let items = pending(task, unit).enumerate();
-        turns.extend(items.map(|(place, item)| (item, may_open && place == 0)));
+        let first = pending(task, unit).find(|it| !is_paid || task.items[it].added.is_some());
+        turns.extend(pending(task, unit).map(|item| (item, may_open && first == Some(item))));
     }
     turns
 }
 
-/// The unit of the cashier who has paid, or is about to, while a task that pays waits for added approvers. If one is
-/// enough, nobody else may pay meanwhile.
-fn cashier<'t>(node: &Element, rules: &Approval, task: &'t Task) -> Option<&'t ItemUnit> {
+/// True if a cashier has paid, and their task waits for added approvers. If one is enough, no other cashier has a turn.
+fn is_paid(node: &Element, rules: &Approval, task: &Task) -> bool {
     let is_awaited = |it: &Arc<WorkItem>| it.added.is_some() && it.is_pending();
     if node.extras().pays != Some(true)
         || !task.items.values().any(is_awaited)
         || !one_is_enough(rules, task)
     {
-        return None;
+        return false;
     }
-    let counts = counting_part(rules, task);
-    let mut named = task.units.iter().filter(|it| it.part == counts && !is_added(task, it));
-    let items = |unit: &'t ItemUnit| unit.items.iter().map(|id| &task.items[id]);
-    let has_paid = |it: &Arc<WorkItem>| {
-        it.added.is_none()
-            && matches!(it.state, ItemState::Decided { .. })
-            && !wants_return(rules, it)
+    let has_paid = |id: &LocalId| {
+        let item = &task.items[id];
+        item.added.is_none()
+            && matches!(item.state, ItemState::Decided { .. })
+            && !wants_return(rules, item)
     };
-    named
-        .clone()
-        .find(|it| items(it).any(has_paid))
-        .or_else(|| named.find(|it| items(it).any(is_awaited)))
+    let counts = counting_part(rules, task);
+    task.units.iter().any(|it| it.part == counts && it.items.iter().any(has_paid))
 }

@@ -91,10 +91,10 @@ impl Instance {
     }
 
     fn enter_word_of_item(&mut self, it: &ItemChanged) {
-        let refuses = |word: &Option<String>| word.as_deref().is_some_and(is_refusal);
         match &it.change {
             ItemChange::Decided { decision, .. } => {
-                if let Some((task, _)) = self.item(it.item).filter(|_| refuses(decision)) {
+                if let Some((task, _)) = self.item(it.item).filter(|_| refuses(decision.as_deref()))
+                {
                     self.enter_refusal(self.activities[&task].element, it.by.as_deref());
                 }
                 if self.account.has_objected(it.item) {
@@ -103,7 +103,8 @@ impl Instance {
             }
             ItemChange::Waits => {
                 let state = self.item(it.item).map(|(_, item)| &item.state);
-                if matches!(state, Some(ItemState::Decided { decision, .. }) if refuses(decision)) {
+                if matches!(state, Some(ItemState::Decided { decision, .. }) if refuses(decision.as_deref()))
+                {
                     self.account.seldom().objections.voided.insert(it.item);
                 }
             }
@@ -114,7 +115,7 @@ impl Instance {
     fn enter_word_of_task(&mut self, it: &TaskDecided) {
         let node = self.activities[&it.task].element;
         let is_step = |it: &TaskOrigin| matches!(it, TaskOrigin::Inserted { .. });
-        if it.decision.as_deref().is_some_and(is_refusal) {
+        if refuses(it.decision.as_deref()) {
             if it.is_vote || it.automatic.is_some() {
                 self.enter_refusal(node, it.by.as_deref());
             }
@@ -145,4 +146,8 @@ impl Instance {
         all.retain(|it| it.is_refusal || !undone.contains(&it.node));
         all.extend(undone.into_iter().map(|node| Objection { node, at, is_refusal: false }));
     }
+}
+
+fn refuses(word: Option<&str>) -> bool {
+    word.is_some_and(is_refusal)
 }
