@@ -2,17 +2,18 @@
 //!
 //! They belong to the node until the lines lead to it again from an earlier task, or through a new fork or
 //! sub-process. So it does not matter what opens the task again, nor who else is in it then. What the engine
-//! does again by itself is no new round, nor is a retract for those who had yet to decide.
+//! does again by itself is no new round, nor is a retract for those who had yet to decide. Whoever has
+//! refused a request is owed in any round that has that request.
 
 use std::sync::Arc;
 
-use bpmn::{Approval, ElementIndex, Mode};
+use bpmn::{Approval, ElementIndex, Mode, OnReject};
 
-use super::vote;
-use crate::account::{self, Point, objections, rests};
+use super::{earlier_call, lost_refusals, vote};
+use crate::account::{self, Point, called, objections, rests};
 use crate::ctx::Ctx;
-use crate::event::{ItemUnit, TaskData, VotePart};
-use crate::instance::{AddedApprover, Task, WorkItem};
+use crate::event::{ItemUnit, ItemsAdded, NewItem, TaskData, VotePart};
+use crate::instance::{AddedApprover, Instance, ItemState, Task, WorkItem};
 use crate::key::LocalId;
 
 /// The added approvers whom the task that a branch is about to open has to ask.
@@ -64,7 +65,76 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
                 || has_refused())
     };
     let own = state.added_at((branch, node)).filter(stays).map(|it| it.1.clone());
-    own.chain(super::earlier_call::added_at(ctx, node)).collect()
+    own.chain(earlier_call::added_at(ctx, node)).chain(refusing(ctx, branch, node)).collect()
+}
+
+/// The added approvers whose last word on the request that a branch has at a node is a refusal, here or in an earlier
+/// instance of this call. With `onReject="line"`, a reject is only a word for the lines of its round.
+fn refusing(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Vec<AddedApprover> {
+    let mut found = Vec::new();
+    if crate::back::rules_of(ctx, node).on_reject == OnReject::Line {
+        return found;
+    }
+    for earlier in earlier_call::with_same_request(ctx, node).into_iter().rev() {
+        called::inside(ctx, earlier, |there| {
+            if let Some(node) = earlier_call::same_node(ctx, node, there) {
+                follow_words(there, Instance::ROOT_BRANCH, node, &mut found);
+            }
+        });
+    }
+    follow_words(ctx, branch, node, &mut found);
+    found
+}
+
+/// Goes on with what added approvers have said in one instance about its present request.
+fn follow_words(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    found: &mut Vec<AddedApprover>,
+) {
+    let state = ctx.state();
+    for (then, word) in state.words_of_added((branch, node)) {
+        // The local variables of another branch are gone, so their sources count.
+        let branch = if then == branch { branch } else { Instance::ROOT_BRANCH };
+        let mut retracted = state.decisions().iter().filter(|it| lost_refusals::is_retracted(it));
+        if retracted.any(|it| it.revision == word.until)
+            || !objections::is_same_request(ctx, branch, node, word.until)
+            // Whoever approves with a change has not approved the value that they found.
+            || word.approved_at.is_some_and(|it| !rests::of_vote(ctx, branch, node, it).is_empty())
+        {
+            continue;
+        }
+        found.retain(|it| state.in_same_place(node, &it.person).all(|it| it != word.person));
+        if word.approved_at.is_none() && !word.is_waived {
+            found.push(word.clone());
+        }
+    }
+}
+
+/// A change may bring a refused request back while a task is open. Adds those who have refused it, and have no place
+/// there. True if there are any.
+pub(super) fn add_refusing(ctx: &mut Ctx<'_>, id: LocalId) -> bool {
+    let (state, open) = (ctx.state(), &ctx.state().activities()[&id]);
+    let Some(task) = state.task(id).filter(|_| super::step_of(state, id).is_none()) else {
+        return false;
+    };
+    let mut missing = refusing(ctx, open.branch, open.element);
+    missing.retain(|it| {
+        !task.items.values().any(|item| state.is_place_of(open.element, item, &it.person))
+    });
+    let (Some(first), Some(other)) = (missing.first(), task.items.values().next()) else {
+        return false;
+    };
+    let (by, mut draft, mut items) = (first.added.by.clone(), task.clone(), Vec::new());
+    for (approver, id) in missing.iter().zip((ctx.next_id().0..).map(LocalId)) {
+        let item = WorkItem { state: ItemState::Waiting, ..item_of(approver, &other.data) };
+        draft.items.insert(id, Arc::new(item.clone()));
+        place(&mut draft, id, approver);
+        items.push(NewItem { id, item });
+    }
+    ctx.emit(ItemsAdded { task: id, items, units: draft.units, by, at: ctx.now });
+    true
 }
 
 /// True if the person of a work item in an open task was added to an earlier task, and is owed although the rules name
@@ -157,22 +227,25 @@ pub(super) fn join(
             continue;
         }
         let id = LocalId(draft.items.keys().next_back().map_or(1, |it| it.0 + 1));
-        let data = TaskData {
-            assignee: Some(approver.person.clone()),
-            candidate_users: Vec::new(),
-            candidate_groups: Vec::new(),
-            ..data.clone()
-        };
-        let item = WorkItem {
-            has_veto: approver.has_veto,
-            added: Some(approver.added.clone()),
-            ..WorkItem::of(data)
-        };
-        draft.items.insert(id, Arc::new(item));
+        draft.items.insert(id, Arc::new(item_of(approver, data)));
         place(draft, id, approver);
         joined.push(id);
     }
     joined
+}
+
+fn item_of(approver: &AddedApprover, data: &TaskData) -> WorkItem {
+    let data = TaskData {
+        assignee: Some(approver.person.clone()),
+        candidate_users: Vec::new(),
+        candidate_groups: Vec::new(),
+        ..data.clone()
+    };
+    WorkItem {
+        has_veto: approver.has_veto,
+        added: Some(approver.added.clone()),
+        ..WorkItem::of(data)
+    }
 }
 
 /// Nobody is the substitute in one place and has another. The place goes back to the absent person.

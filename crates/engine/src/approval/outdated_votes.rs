@@ -53,8 +53,8 @@ pub(crate) fn ask_all_again(ctx: &mut Ctx<'_>) {
     }
 }
 
-/// Asks people of a task again if they voted while a guarded variable had another value. True if
-/// there are any.
+/// Asks people of a task again if they voted while a guarded variable had another value, or have refused the
+/// present one. True if there are any.
 pub(super) fn ask_again(ctx: &mut Ctx<'_>, id: LocalId) -> bool {
     let Some(task) = ctx.state().task(id) else { return false };
     let Some(activity) = ctx.state().activity(id) else { return false };
@@ -62,7 +62,8 @@ pub(super) fn ask_again(ctx: &mut Ctx<'_>, id: LocalId) -> bool {
     let changed = |item: &WorkItem| what_changed(ctx, branch, element, item);
     let old = task.items.iter().filter_map(|(id, item)| Some((*id, changed(item)?)));
     let old: Vec<(LocalId, Arc<str>)> = old.collect();
-    let Some((_, changed)) = old.first() else { return false };
+    let has_added = super::added_before::add_refusing(ctx, id);
+    let Some((_, changed)) = old.first() else { return has_added };
     let message = format!("{changed} has changed: who voted before is asked again");
     for (item, _) in old {
         change_item(ctx, item, ItemChange::Waits, None);

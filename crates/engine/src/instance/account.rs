@@ -419,6 +419,7 @@ impl Instance {
             TaskEvent::Decided(it) => {
                 self.enter_decision(Some(it.task), it.decision.as_deref());
                 self.enter_word_of_step(it.task, it.decision.as_deref());
+                self.enter_outvoted(it.task, it.decision.as_deref());
                 self.enter_end_of_task(it.task);
 
                 let last = self.last_transition.as_ref().filter(|_| it.automatic.is_none());
@@ -447,6 +448,7 @@ impl Instance {
         match &it.change {
             ItemChange::Decided { decision, .. } => {
                 self.enter_decision(self.item(it.item).map(|it| it.0), decision.as_deref());
+                self.enter_word_of_added(it.item, decision.as_deref());
                 self.enter_vote(it.item, it.by.as_deref());
             }
             ItemChange::Closed(ClosedHow::Removed) => self.enter_removal(it.item, it.by.as_deref()),

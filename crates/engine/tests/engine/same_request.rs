@@ -199,3 +199,69 @@ fn a_request_that_leaves_its_call_can_not_come_straight_back_and_keeps_its_added
         assert_eq!(family.state(), "pay", "{back}");
     }
 }
+
+#[test]
+fn an_added_approver_is_owed_whenever_the_refused_value_is_back() {
+    for (at, amount) in
+        ["", "at=before", "at=after"].into_iter().flat_map(|it| [(it, 9000), (it, 50)])
+    {
+        let refusal = format!(
+            "start by=ines $amount=9000; add f user=fin who=law {at}; {}complete f user=law decision=reject; \
+             complete s user=ines $amount=100",
+            if at == "at=after" { "complete f user=fin; " } else { "" }
+        );
+        let process = "start s -> f\nuser f who=fin +guarded=amount +onReject=initiator -> c
+            user c who=clerk -> e\nend e";
+        let submit = format!("complete s user=ines $amount={amount}");
+        for back in [
+            format!("retract s user=ines; {submit}"),
+            format!("return f user=fin to=initiator; {submit}"),
+            format!("complete f user=fin; complete c user=clerk $amount={amount}"),
+            format!("complete f user=fin $amount={amount}"),
+        ] {
+            let is_decided = back.starts_with("complete f user=fin $");
+            let rest = match (amount, at, is_decided) {
+                (50, _, true) => "",
+                (50, _, false) => "; complete f user=fin",
+                (_, _, true) => "; complete f user=law",
+                (_, "at=before", _) => "; complete f user=law; complete f user=fin",
+                _ => "; complete f user=fin; complete f user=law",
+            };
+            let last = if back.contains("clerk") { "" } else { "; complete c user=clerk" };
+            let acts = format!("{refusal}; {back}{rest}{last}");
+            says(&crate::owed_people::after(process, &acts), "finished Completed");
+        }
+    }
+}
+
+#[test]
+fn an_added_approver_follows_the_refused_value_through_lines_and_calls() {
+    for (mut family, is_called) in drawings("who=fin") {
+        let decide = |family: &mut Family, acts: &str| match is_called {
+            true => family.child(acts),
+            false => family.caller(acts),
+        };
+        decide(&mut family, "add a user=fin who=law; complete a user=law decision=reject");
+        family.caller("complete d user=ines $amount=5");
+        decide(&mut family, "complete a user=fin decision=reject");
+        family.caller("complete d user=ines $amount=100");
+        decide(&mut family, "complete a user=fin");
+        assert_ne!(family.state(), "pay");
+        decide(&mut family, "complete a user=law");
+        assert_eq!(family.state(), "pay");
+    }
+}
+
+#[test]
+fn an_added_approver_answers_their_reject_only_by_approving_its_value() {
+    let process = "start s -> f\nuser f who=fin +guarded=amount +onReject=initiator -> c
+        user c who=clerk -> e\nend e";
+    for (change, wanted) in [("", "= c"), ("$amount=100", "= f")] {
+        let acts = format!(
+            "start by=ines $amount=9000; add f user=fin who=law; complete f user=law decision=reject; \
+             complete s user=ines; complete f user=law {change}; complete f user=fin; \
+             return c user=clerk to=initiator; complete s user=ines $amount=9000; complete f user=fin"
+        );
+        says(&crate::owed_people::after(process, &acts), wanted);
+    }
+}

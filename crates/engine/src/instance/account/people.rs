@@ -23,6 +23,8 @@ pub(super) type Site = (LocalId, ElementIndex);
 pub(super) struct People {
     /// The added approvers of tasks that have ended, and those whom an administrator has removed.
     added: Vec<(Site, AddedApprover)>,
+    /// Each word of an added approver, and each waiver of one, oldest first. No new round ends these.
+    words: Vec<(Site, AddedApprover)>,
     /// When an administrator removed an approver, until the rules choose the people again. A named one has a part.
     removals: Vec<(Site, u64, Option<VotePart>)>,
     /// Who has done work that was meant for the initiator, and where.
@@ -69,7 +71,7 @@ pub(crate) struct AddedApprover {
     pub(crate) is_retracted: bool,
     /// The revision of their approval, if they have given one.
     pub(crate) approved_at: Option<u64>,
-    /// When they were removed, their task ended, or the next one of that round named them.
+    /// When they were removed, their task ended, or the next one of that round named them. For a word, its revision.
     pub(crate) until: u64,
 }
 
@@ -77,6 +79,7 @@ impl People {
     pub(super) fn renumber(&mut self, new: &Renumbering) {
         let keeps = |site: &mut Site| new.element(site.1).map(|node| site.1 = node).is_some();
         self.added.retain_mut(|it| keeps(&mut it.0));
+        self.words.retain_mut(|it| keeps(&mut it.0));
         self.removals.retain_mut(|it| keeps(&mut it.0));
         let stand_ins = std::mem::take(&mut self.stand_ins).into_iter();
         self.stand_ins = stand_ins.filter_map(|(at, it)| Some((new.element(at)?, it))).collect();
@@ -200,6 +203,34 @@ impl Instance {
     pub(crate) fn added_at(&self, site: Site) -> impl Iterator<Item = (LocalId, &AddedApprover)> {
         let added = self.people().into_iter().flat_map(|it| &it.added);
         added.filter(move |it| self.is_same_task(it.0, site)).map(|(site, it)| (site.0, it))
+    }
+
+    /// What added approvers have said at a node, oldest first and each with its branch. One who has neither approved nor
+    /// been waived has refused.
+    pub(crate) fn words_of_added(
+        &self,
+        site: Site,
+    ) -> impl Iterator<Item = (LocalId, &AddedApprover)> {
+        let words = self.people().into_iter().flat_map(|it| &it.words);
+        words.filter(move |it| self.is_same_task(it.0, site)).map(|(site, it)| (site.0, it))
+    }
+
+    /// A work item is about to be decided. A return counts for neither side.
+    pub(super) fn enter_word_of_added(&mut self, item: LocalId, word: Option<&str>) {
+        if let Some((site, it)) = self.added_approver(item).filter(|_| word != Some(RETURN)) {
+            let approved_at = (!word.is_some_and(is_refusal)).then_some(self.revision);
+            self.account.seldom().people.words.push((site, AddedApprover { approved_at, ..it }));
+        }
+    }
+
+    /// A task is about to end. If it approves, that answers the added approvers whom it has outvoted.
+    pub(super) fn enter_outvoted(&mut self, id: LocalId, word: Option<&str>) {
+        let task = self.task(id).filter(|_| !word.is_some_and(is_refusal));
+        let items = task.into_iter().flat_map(|it| &it.items);
+        let refuses = |it: &WorkItem| matches!(&it.state, ItemState::Decided { decision: Some(word), .. } if is_refusal(word));
+        for item in Vec::from_iter(items.filter(|it| refuses(it.1)).map(|it| *it.0)) {
+            self.enter_word_of_added(item, word);
+        }
     }
 
     /// True if a person has a work item of a node, or has had its place.
@@ -354,7 +385,7 @@ impl Instance {
         });
         let removal = removes.then_some((site, self.revision, None));
         let people = &mut self.account.seldom().people;
-        people.items.retain(|_, _| !added.is_empty());
+        people.items.retain(|_, _| !added.is_empty() || !people.words.is_empty());
         people.added = added;
         people.removals.extend(removal);
     }
@@ -403,9 +434,11 @@ impl Instance {
         let unit =
             self.task(id).and_then(|it| it.unit_of(item)).filter(|_| removed.added.is_none());
         let removal = ((open.branch, open.element), self.revision, unit.map(|it| it.part));
-        let added = self.added_approver(item);
+        let waived =
+            self.added_approver(item).map(|(at, it)| (at, AddedApprover { is_waived: true, ..it }));
         self.account.seldom().people.removals.push(removal);
-        self.keep_added(added.map(|(at, it)| (at, AddedApprover { is_waived: true, ..it })));
+        self.account.seldom().people.words.extend(waived.clone());
+        self.keep_added(waived);
     }
 
     pub(super) fn enter_stand_in(&mut self, task: LocalId, person: &str) {
