@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use bpmn::{Approval, ElementIndex, Mode, OnReject};
+use bpmn::{Approval, ElementIndex, Mode, OnReject, Resubmit};
 
 use super::{earlier_call, lost_refusals, vote};
 use crate::account::{self, Point, called, objections, rests};
@@ -158,7 +158,7 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 }
 
 /// True if a return from a node or from behind it has promised that since a revision, although the way was then walked
-/// again.
+/// again. A return out of a branch leaves no plan, so only the file tells what it was to do, as for a reject.
 pub(super) fn was_to_come_straight_back(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -167,10 +167,15 @@ pub(super) fn was_to_come_straight_back(
 ) -> bool {
     let state = ctx.state();
     let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
-    let plans = way.filter(|it| it.gave >= since).filter_map(|it| it.straight_back.as_ref());
-    plans
-        .flat_map(|it| &it.between)
-        .any(|visit| ctx.model.around(node).any(|it| it == visit.element))
+    let promises = |from| crate::back::rules_of(ctx, from).back.resubmit == Resubmit::StraightBack;
+    way.filter(|it| it.gave >= since).any(|target| {
+        ctx.model.around(node).any(|it| match &target.straight_back {
+            Some(plan) => plan.between.iter().any(|visit| visit.element == it),
+            None => state.last_return_over(it).is_some_and(|(from, at)| {
+                promises(from) && state.account().came_back_at(target) == Some(at)
+            }),
+        })
+    })
 }
 
 /// True if a branch has passed a task or call since a revision that the flow can come to before a node.

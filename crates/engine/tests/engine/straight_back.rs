@@ -143,3 +143,21 @@ fn no_jump_passes_the_branches_of_a_task_that_forks() {
         assert_eq!(family.state(), "l, g", "{acts}");
     }
 }
+
+#[test]
+fn a_return_that_can_not_keep_its_way_keeps_the_added_approvers() {
+    use crate::owed_people::{after, says};
+    for (resubmit, last) in [("back.resubmit=straight_back", "; complete b user=law"), ("", "")] {
+        let task = format!("user b who=fin +guarded=amount back.outOfParallel=true {resubmit}");
+        let inside =
+            format!("start s -> p\nsub p -> e {{\nstart ps -> b\n{task} -> pe\nend pe\n}}\nend e");
+        let forked = format!("start s -> k\nand k -> j, b\n{task} -> j\nand j -> e\nend e");
+        for (process, siblings) in [(&inside, "cancel"), (&forked, "cancel"), (&forked, "keep")] {
+            let acts = format!(
+                "start by=ines $amount=100; add b user=fin who=law; \
+                 return b user=law to=initiator siblings={siblings}; complete s user=ines; complete b user=fin{last}"
+            );
+            says(&after(process, &acts), "finished Completed");
+        }
+    }
+}
