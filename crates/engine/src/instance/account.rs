@@ -74,7 +74,7 @@ struct Seldom {
     steps: steps::Steps,
     /// Work items whose holder has changed since they were reminded.
     handed_on: BTreeSet<LocalId>,
-    /// The newest task that was returned to the initiator, whoever has it now.
+    /// The newest task that was returned to the initiator or to somebody who did it for her, whoever has it now.
     resubmit: Option<LocalId>,
     /// Work items that the initiator has held before somebody else.
     once_hers: BTreeSet<LocalId>,
@@ -402,9 +402,10 @@ impl Instance {
                 self.enter_seating(it, chooses);
                 self.enter_kept_places(it);
                 if let (TaskOrigin::Back(_), [only]) = (&it.origin, it.items.as_slice())
-                    && self.initiator.is_some()
-                    && self.initiator.as_ref()
-                        == only.item.substituted_from.as_ref().or(only.item.data.assignee.as_ref())
+                    && let Some(person) =
+                        only.item.substituted_from.as_deref().or(only.item.data.assignee.as_deref())
+                    && (self.initiator() == Some(person)
+                        || self.has_done_her_work(it.element, person))
                 {
                     self.account.seldom().resubmit = Some(it.task);
                 }

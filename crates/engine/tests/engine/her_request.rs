@@ -190,3 +190,16 @@ fn a_status_that_a_worker_sets_is_no_change_of_her_request() {
     family.caller("start by=ines $amount=100 $status=new; complete-job pay $status=paid");
     assert_eq!(family.state(), "completed e");
 }
+
+#[test]
+fn whoever_has_done_her_draft_submits_anew_after_a_return() {
+    let process = "start s -> d\nuser d who.initiator=true -> m\nuser m who=mgr -> c
+        user c who=clerk back.resubmit=straight_back -> e\nend e";
+    for (amount, wanted) in [(9000, "= m"), (100, "= c")] {
+        let acts = format!(
+            "start by=ines; transfer d user=ines to=sec; complete d user=sec $amount=100; complete m user=mgr; \
+             return c user=clerk to=d; complete d user=sec $amount={amount}"
+        );
+        crate::owed_people::says(&crate::owed_people::after(process, &acts), wanted);
+    }
+}
