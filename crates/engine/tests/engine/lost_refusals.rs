@@ -255,3 +255,29 @@ fn nobody_is_missed_who_has_left_after_a_transfer_to_a_successor() {
     let all = "complete l user=kim; complete l user=leo; complete l user=lu";
     says(&asked_again("who.groups=law +mode=all", refusal, all), "finished Completed");
 }
+
+#[test]
+fn a_refusal_goes_back_to_its_place_however_its_person_got_the_work() {
+    let claim = "claim l user=lea groups=law";
+    let admin = "user=root groups=admin reason=busy";
+    let ways = [
+        ("", format!("{claim}; reassign l to=kim {admin}")),
+        ("", format!("{claim}; handover from=lea to=kim {admin}")),
+        ("deadline=PT1H/transfer/kim", format!("{claim}; wait 3600000")),
+    ];
+    for (deadline, way) in ways {
+        for rules in ["groups=law", "users=lea,leo"] {
+            let refusal = format!("{way}; complete l user=kim decision=reject");
+            let of = |user| {
+                let then = format!("complete l user={user} groups=law");
+                asked_again(&format!("{rules} {deadline}"), &refusal, &then)
+            };
+            says(&of("leo"), "! ");
+            says(&of("lea"), "finished Completed");
+        }
+    }
+    let refusal = &format!("handover from=lea to=kim {admin}; complete l user=kim decision=reject");
+    for rules in ["users=lea,leo", "who=lea,leo"] {
+        says(&asked_again(rules, refusal, "complete l user=leo"), "! ");
+    }
+}

@@ -1,7 +1,8 @@
 //! Who has had work as a substitute, and for whom. A work item does not tell: it keeps the name of the absent person
 //! after a transfer, and a task with one simple vote is forgotten when it ends.
 //!
-//! A transfer is entered in both directions, because the place belongs to each of its two people.
+//! A transfer is any way in which a place goes from one person to another for good: also a reassignment, a handover or a
+//! deadline. It is entered in both directions, because the place belongs to each of its two people.
 
 use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
@@ -38,8 +39,7 @@ impl Instance {
         found.map(|it| it.absent.as_str())
     }
 
-    /// All who have ever stood in for a person at a node, shared a place with them by a transfer, or had the place of
-    /// an added approver before them.
+    /// All who have ever stood in for a person at a node, or shared a place with them by a transfer.
     pub(crate) fn others_in_place_of(
         &self,
         site: Site,
@@ -123,23 +123,18 @@ impl Instance {
         let (old, mut new) = (old.clone(), WorkItem::of(Default::default()));
         new.assign(to);
         self.end_covers(site, |person| holders(&old).any(|it| it == person));
-        let had = |by: &str, of: &str| Cover {
-            site,
-            substitute: by.into(),
-            absent: of.into(),
-            holds: false,
-        };
-        let (is_transfer, mut all) = (to.how == AssignedHow::Transferred, Vec::new());
-        if let Some((from, to)) = old.meant_for().filter(|_| is_transfer).zip(new.meant_for()) {
-            let earlier = self.transferred_with(site.1, from).chain([from]).filter(|it| *it != to);
-            all.extend(earlier.flat_map(|it| [had(it, to), had(to, it)]));
-        }
-        if let Some((from, to)) = old.added.as_ref().and(old.person()).zip(new.meant_for()) {
-            all.extend(self.others_in_place_of(site, from).chain([from]).map(|it| had(it, to)));
-        }
-        for cover in all {
-            let covers = &mut self.account.seldom().covers;
-            covers.extend((!covers.contains(&cover)).then_some(cover));
+        if let Some((from, to)) = only_in(&old, &new).zip(only_in(&new, &old)) {
+            let earlier = self.others_in_place_of(site, from).chain([from]).filter(|it| *it != to);
+            let had = |(by, of): (&str, &str)| Cover {
+                site,
+                substitute: by.into(),
+                absent: of.into(),
+                holds: false,
+            };
+            for cover in Vec::from_iter(earlier.flat_map(|it| [(it, to), (to, it)]).map(had)) {
+                let covers = &mut self.account.seldom().covers;
+                covers.extend((!covers.contains(&cover)).then_some(cover));
+            }
         }
         self.begin_cover(site, &new);
     }
@@ -171,6 +166,16 @@ impl Instance {
         }
         self.account.seldom().covers = covers;
     }
+}
+
+/// The one person for whom a work item is meant, or to whom it is offered, and another is not.
+fn only_in<'w>(item: &'w WorkItem, other: &WorkItem) -> Option<&'w str> {
+    fn people(item: &WorkItem) -> Vec<&str> {
+        item.meant_for().map_or_else(|| holders(item).collect(), |it| vec![it])
+    }
+    let (mut own, others) = (people(item), people(other));
+    own.retain(|it| !others.contains(it));
+    own.pop().filter(|_| own.is_empty())
 }
 
 /// Who has decided a work item, or else its owner, or else its candidates.
