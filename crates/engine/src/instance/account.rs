@@ -74,7 +74,7 @@ struct Seldom {
     steps: steps::Steps,
     /// Work items whose holder has changed since they were reminded.
     handed_on: BTreeSet<LocalId>,
-    /// The newest task that was returned to the initiator, whoever has it now.
+    /// The newest task that was returned to the initiator or to somebody who did it for her, whoever has it now.
     resubmit: Option<LocalId>,
     /// Work items that the initiator has held before somebody else.
     once_hers: BTreeSet<LocalId>,
@@ -402,9 +402,10 @@ impl Instance {
                 self.enter_seating(it, chooses);
                 self.enter_kept_places(it);
                 if let (TaskOrigin::Back(_), [only]) = (&it.origin, it.items.as_slice())
-                    && self.initiator.is_some()
-                    && self.initiator.as_ref()
-                        == only.item.substituted_from.as_ref().or(only.item.data.assignee.as_ref())
+                    && let Some(person) =
+                        only.item.substituted_from.as_deref().or(only.item.data.assignee.as_deref())
+                    && (self.initiator() == Some(person)
+                        || self.has_done_her_work(it.element, person))
                 {
                     self.account.seldom().resubmit = Some(it.task);
                 }
@@ -419,6 +420,7 @@ impl Instance {
             TaskEvent::Decided(it) => {
                 self.enter_decision(Some(it.task), it.decision.as_deref());
                 self.enter_word_of_step(it.task, it.decision.as_deref());
+                self.enter_outvoted(it.task, it.decision.as_deref());
                 self.enter_end_of_task(it.task);
 
                 let last = self.last_transition.as_ref().filter(|_| it.automatic.is_none());
@@ -447,6 +449,7 @@ impl Instance {
         match &it.change {
             ItemChange::Decided { decision, .. } => {
                 self.enter_decision(self.item(it.item).map(|it| it.0), decision.as_deref());
+                self.enter_word_of_added(it.item, decision.as_deref());
                 self.enter_vote(it.item, it.by.as_deref());
             }
             ItemChange::Closed(ClosedHow::Removed) => self.enter_removal(it.item, it.by.as_deref()),

@@ -23,6 +23,8 @@ pub(super) type Site = (LocalId, ElementIndex);
 pub(super) struct People {
     /// The added approvers of tasks that have ended, and those whom an administrator has removed.
     added: Vec<(Site, AddedApprover)>,
+    /// Each word of an added approver, and each waiver of one, oldest first. No new round ends these.
+    words: Vec<(Site, AddedApprover)>,
     /// When an administrator removed an approver, until the rules choose the people again. A named one has a part.
     removals: Vec<(Site, u64, Option<VotePart>)>,
     /// Who has done work that was meant for the initiator, and where.
@@ -35,6 +37,8 @@ pub(super) struct People {
     objections: BTreeSet<ElementIndex>,
     /// The last move of an administrator, if it led to a node that was not on the way.
     detour: Option<Detour>,
+    /// For each node, the node that has last undone it by a reject, or by a return out of its branch, and when.
+    returns: BTreeMap<ElementIndex, (ElementIndex, u64)>,
     /// The open tasks and calls that the last retract has undone.
     retracted: Vec<LocalId>,
     /// The items of the repeated activities in which approvers were added, by the region visit of their runs.
@@ -69,7 +73,7 @@ pub(crate) struct AddedApprover {
     pub(crate) is_retracted: bool,
     /// The revision of their approval, if they have given one.
     pub(crate) approved_at: Option<u64>,
-    /// When they were removed, their task ended, or the next one of that round named them.
+    /// When they were removed, their task ended, or the next one of that round named them. For a word, its revision.
     pub(crate) until: u64,
 }
 
@@ -77,6 +81,7 @@ impl People {
     pub(super) fn renumber(&mut self, new: &Renumbering) {
         let keeps = |site: &mut Site| new.element(site.1).map(|node| site.1 = node).is_some();
         self.added.retain_mut(|it| keeps(&mut it.0));
+        self.words.retain_mut(|it| keeps(&mut it.0));
         self.removals.retain_mut(|it| keeps(&mut it.0));
         let stand_ins = std::mem::take(&mut self.stand_ins).into_iter();
         self.stand_ins = stand_ins.filter_map(|(at, it)| Some((new.element(at)?, it))).collect();
@@ -85,6 +90,10 @@ impl People {
         let approvals = self.lost_approvals.iter();
         self.lost_approvals =
             approvals.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
+        let returns = self.returns.iter();
+        self.returns = returns
+            .filter_map(|(at, it)| Some((new.element(*at)?, (new.element(it.0)?, it.1))))
+            .collect();
         self.objections = self.objections.iter().filter_map(|it| new.element(*it)).collect();
         self.detour = self.detour.and_then(|it| {
             Some(Detour { from: new.element(it.from)?, to: new.element(it.to)?, ..it })
@@ -132,6 +141,11 @@ impl Instance {
     /// True for a task or call that was open when the last move back, a retract, undid it.
     pub(crate) fn was_retracted(&self, activity: LocalId) -> bool {
         self.people().is_some_and(|it| it.retracted.contains(&activity))
+    }
+
+    /// The node that has last undone a node by a reject, or by a return out of its branch, and the revision of that.
+    pub(crate) fn last_return_over(&self, node: ElementIndex) -> Option<(ElementIndex, u64)> {
+        self.people()?.returns.get(&node).copied()
     }
 
     pub(crate) fn detour(&self) -> Option<Detour> {
@@ -184,6 +198,12 @@ impl Instance {
         people.lost_says.extend(lost);
         people.lost_approvals.extend(approvals);
         people.retracted = retracted;
+        let target = went.path.iter().find(|it| it.is_target).map(|it| it.branch);
+        let leaves =
+            went.path.iter().any(|it| Some(it.element) == returned && Some(it.branch) != target);
+        if let Some(from) = went.from.filter(|_| leaves || went.kind == BackKind::Rejected) {
+            people.returns.extend(went.path.iter().map(|it| (it.element, (from, self.revision))));
+        }
     }
 
     /// An activity is about to be cancelled. Somebody may want to return, and wait for the others.
@@ -200,6 +220,34 @@ impl Instance {
     pub(crate) fn added_at(&self, site: Site) -> impl Iterator<Item = (LocalId, &AddedApprover)> {
         let added = self.people().into_iter().flat_map(|it| &it.added);
         added.filter(move |it| self.is_same_task(it.0, site)).map(|(site, it)| (site.0, it))
+    }
+
+    /// What added approvers have said at a node, oldest first and each with its branch. One who has neither approved nor
+    /// been waived has refused.
+    pub(crate) fn words_of_added(
+        &self,
+        site: Site,
+    ) -> impl Iterator<Item = (LocalId, &AddedApprover)> {
+        let words = self.people().into_iter().flat_map(|it| &it.words);
+        words.filter(move |it| self.is_same_task(it.0, site)).map(|(site, it)| (site.0, it))
+    }
+
+    /// A work item is about to be decided. A return counts for neither side.
+    pub(super) fn enter_word_of_added(&mut self, item: LocalId, word: Option<&str>) {
+        if let Some((site, it)) = self.added_approver(item).filter(|_| word != Some(RETURN)) {
+            let approved_at = (!word.is_some_and(is_refusal)).then_some(self.revision);
+            self.account.seldom().people.words.push((site, AddedApprover { approved_at, ..it }));
+        }
+    }
+
+    /// A task is about to end. If it approves, that answers the added approvers whom it has outvoted.
+    pub(super) fn enter_outvoted(&mut self, id: LocalId, word: Option<&str>) {
+        let task = self.task(id).filter(|_| !word.is_some_and(is_refusal));
+        let items = task.into_iter().flat_map(|it| &it.items);
+        let refuses = |it: &WorkItem| matches!(&it.state, ItemState::Decided { decision: Some(word), .. } if is_refusal(word));
+        for item in Vec::from_iter(items.filter(|it| refuses(it.1)).map(|it| *it.0)) {
+            self.enter_word_of_added(item, word);
+        }
     }
 
     /// True if a person has a work item of a node, or has had its place.
@@ -354,7 +402,7 @@ impl Instance {
         });
         let removal = removes.then_some((site, self.revision, None));
         let people = &mut self.account.seldom().people;
-        people.items.retain(|_, _| !added.is_empty());
+        people.items.retain(|_, _| !added.is_empty() || !people.words.is_empty());
         people.added = added;
         people.removals.extend(removal);
     }
@@ -403,9 +451,11 @@ impl Instance {
         let unit =
             self.task(id).and_then(|it| it.unit_of(item)).filter(|_| removed.added.is_none());
         let removal = ((open.branch, open.element), self.revision, unit.map(|it| it.part));
-        let added = self.added_approver(item);
+        let waived =
+            self.added_approver(item).map(|(at, it)| (at, AddedApprover { is_waived: true, ..it }));
         self.account.seldom().people.removals.push(removal);
-        self.keep_added(added.map(|(at, it)| (at, AddedApprover { is_waived: true, ..it })));
+        self.account.seldom().people.words.extend(waived.clone());
+        self.keep_added(waived);
     }
 
     pub(super) fn enter_stand_in(&mut self, task: LocalId, person: &str) {
