@@ -184,7 +184,7 @@ fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
             .any(|it| stands_in(it) && (!is_paid || calls::has_payment_behind(ctx, it)))
     };
     (if has_changed { is_guard && is_paid } else { is_guard || is_paid })
-        && objections::is_same_request(ctx, root, node, refused_at)
+        && objections::has_same_values(ctx, root, node, refused_at)
         && !has_other()
 }
 

@@ -220,6 +220,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             || open_votes::has_objection(ctx, *node, it.at, counts)
             || (counts && !objections::unanswered_at(ctx, *node).is_empty())
             || (counts && objections::refusers(ctx, it.branch, *node).is_some())
+            || (counts && has_refused_before(ctx, *node))
             || (is_paid && objections::may_have_forgotten(ctx, *node))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at) && last.is_none_or(|last| last.number < visit) && counts
@@ -237,6 +238,23 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     ahead.extend(it.element.filter(|node| is_owed_in_call(ctx, it, *node, is_paid)));
     ahead.extend(appeals.iter().map(|it| it.element));
     ahead.into_iter().filter(decides).filter(is_owed).filter(still_counts).collect()
+}
+
+/// True if a reject in an earlier instance of a call has sent the same request back.
+fn has_refused_before(ctx: &Ctx<'_>, call: ElementIndex) -> bool {
+    let has_refusal =
+        |there: &Ctx<'_>| there.state().account().objections(|it| it.is_refusal).next().is_some();
+    ctx.state().account().objections(|it| it.node == call).next().is_some()
+        && objections::calls(ctx).iter().any(|it| {
+            it.call == call
+                && called::inside(ctx, it.child, |there| has_refusal(there) && is_returned(there))
+                    == Some(true)
+                && objections::is_same_request(ctx, Instance::ROOT_BRANCH, call, it.began_at)
+        })
+}
+
+fn is_returned(ctx: &Ctx<'_>) -> bool {
+    ctx.state().outcome().is_some_and(|it| it.code == crate::back::return_to_caller::RETURNED)
 }
 
 /// True for a refused task or a rejected call.

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, Mode, OnReject};
 
 pub(crate) use self::same_request::{
-    before_line_back, could_answer, is_bookkeeping, is_same_request, is_unchanged,
+    before_line_back, could_answer, has_same_values, is_bookkeeping, is_same_request, is_unchanged,
     outlasts_initiator, refusers, refusers_in,
 };
 use super::called::inside;

@@ -167,8 +167,15 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
     });
     let mut rounds = BTreeMap::new();
     let names = choices.into_iter().find_map(|spot| {
+        // What people have changed may lead past a refusal, as long as any new approver decides.
+        let mild = LastWord { is_refusal: false, ..word };
+        let word = if visits.iter().any(|it| stands_in(ctx, mild, spot.visit(state), it)) {
+            mild
+        } else {
+            word
+        };
         let rounds = rounds
-            .entry(spot.branch)
+            .entry((spot.branch, word.is_refusal))
             .or_insert_with(|| leftovers::without(ctx, word, spot.branch, &visits));
         rounds.iter().find_map(|then| turned_by(ctx, word.node, *spot, then))
     })?;
@@ -219,7 +226,7 @@ fn stands_in(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, other: &Visit) -> bo
 
 /// True if a payment is for another item, or something has changed that could answer a refusal.
 fn is_new_request(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> bool {
-    !objections::is_same_request(ctx, branch, word.node, word.at)
+    !objections::has_same_values(ctx, branch, word.node, word.at)
         || rests::changed(ctx.state(), branch, word.at, 0)
             .iter()
             .any(|it| is_key_of_payment(ctx, &it.name))

@@ -110,6 +110,7 @@ mod notices;
 mod borrowed_answers;
 mod scripts_as_lines;
 mod appeals;
+mod unanswered;
 mod unheard;
 mod her_request;
 mod undone_refusals;

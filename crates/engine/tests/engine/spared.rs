@@ -304,25 +304,35 @@ fn an_undone_reject_counts_however_many_decisions_follow() {
 
 #[test]
 fn an_approver_who_comes_anyway_stands_in_only_behind_the_task_and_if_they_guard_as_much() {
-    let gate = format!(
-        "xor g -> t [= seen != true], m default\n{SEEN}\nflow t -> a\nuser a who=cfo +guarded=amount +onReject=initiator -> m\n{PAY}"
-    );
-    let behind = |rules| format!("start s -> g\n{gate}\nxor m -> b\nuser b who=bob {rules} -> pay");
+    let gate = |next: &str| {
+        format!(
+            "xor g -> t [= seen != true], m default\n{SEEN}\nflow t -> a\nuser a who=cfo +guarded=amount -> {next}\n{PAY}"
+        )
+    };
+    let rework =
+        "x\nxor x -> fix [= decision = \"reject\"], m default\nuser fix assignee=ines -> g";
+    let behind = |next, rules| {
+        format!("start s -> g\n{}\nxor m -> b\nuser b who=bob {rules} -> pay", gate(next))
+    };
     let beside = format!(
-        "start s -> f\nand f -> g, b\n{gate}\nxor m -> j\nand j -> pay
-        user b who=bob +guarded=amount back.outOfParallel=true -> j"
+        "start s -> f\nand f -> g, b\n{}\nxor m -> j\nand j -> pay
+        user b who=bob +guarded=amount back.outOfParallel=true -> j",
+        gate("m")
     );
-    let (rejects, returns) =
-        ("complete a user=cfo decision=reject", "return a user=cfo to=initiator");
-    for (model, sent_back, is_paid) in [
-        (behind("+mode=any"), rejects, false),
-        (behind("+guarded=amount"), rejects, true),
-        (behind("+mode=any"), returns, true),
-        (beside, "return b user=bob to=initiator siblings=cancel", false),
+    let reworked = "complete a user=cfo decision=reject; complete fix user=ines";
+    for (model, again, wanted) in [
+        (behind(rework, "+mode=any"), reworked, STOP),
+        (behind(rework, "+guarded=amount"), reworked, "pay"),
+        (behind("m", "+mode=any"), "return a user=cfo to=initiator; complete s user=ines", "pay"),
+        (
+            beside,
+            "return b user=bob to=initiator siblings=cancel; complete s user=ines",
+            "a was asked before",
+        ),
     ] {
         let mut family = start(&model, IDLE);
-        family.caller(&format!("{sent_back}; complete s user=ines; complete b user=bob"));
-        assert_eq!(family.state() == "pay", is_paid, "{model}: {}", family.state());
+        family.caller(&format!("{again}; complete b user=bob"));
+        assert!(family.state().contains(wanted), "{model}: {}", family.state());
     }
 }
 

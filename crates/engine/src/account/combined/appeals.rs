@@ -16,8 +16,8 @@ use crate::account::{
 };
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
-use crate::event::Automatic;
-use crate::instance::{Activity, Visit};
+use crate::event::{Automatic, Done, VotePart};
+use crate::instance::{Activity, Transition, Visit};
 use crate::{is_refusal, people};
 
 /// The debt of a task that has passed without asking anybody, if only a refusal has led there, and the flow has come
@@ -28,7 +28,7 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let may_follow_appeal = state.account().has_refusal()
         || ctx.model.has_calls()
         || state.has_had_any_objection()
-        || has_found_nobody(visit);
+        || has_found_nobody(ctx, visit);
     if !may_follow_appeal || !(is_silent || is_passed(ctx, visit)) {
         return None;
     }
@@ -53,14 +53,18 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
 
 /// The boundary event that has ended the task of an approver, if it has led to a task without people.
 fn event_that_escalates(ctx: &Ctx<'_>, task: Spot, to: &Visit) -> Option<Spot> {
-    interrupted::event_behind(ctx, task).filter(|_| has_found_nobody(to))?;
+    interrupted::event_behind(ctx, task).filter(|_| has_found_nobody(ctx, to))?;
     let node = task.visit(ctx.state()).element;
     let is_owed = choices::is_approver(ctx, node) && !is_heard(ctx, node, to);
     is_owed.then_some(Spot { index: task.index + 1, ..task })
 }
 
 /// True for a task that has passed because it had nobody to ask but the initiator.
-fn has_found_nobody(visit: &Visit) -> bool {
+fn has_found_nobody(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let runs = runs(ctx, visit);
+    if !runs.is_empty() {
+        return runs.iter().all(|it| has_found_nobody(ctx, it));
+    }
     visit
         .done
         .iter()
@@ -123,13 +127,25 @@ fn is_passed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     if let Some(child) = visit.called.last() {
         return called::inside(ctx, *child, |it| has_only(it, is_passed)) == Some(true);
     }
-    let runs = || ctx.state().visits_in(Vec::from_iter(visit.region));
-    let has_no_run =
-        || source.extras().repeat.is_some() && visit.done.is_none() && runs().is_empty();
+    let runs = runs(ctx, visit);
+    if !runs.is_empty() {
+        return visit.left > 0 && runs.iter().all(|it| is_passed(ctx, it));
+    }
+    let has_no_run = || source.extras().repeat.is_some() && visit.done.is_none();
     matches!(source.kind, ElementKind::UserTask(_))
-        && visit.left > 0
+        && (visit.left > 0 || visit.done.is_some() && source.extras().repeat.is_some())
         && visit.decided.is_empty()
         && (matches!(said::by_task(ctx, visit), None | Some(Said::Skipped)) || has_no_run())
+}
+
+/// The runs of a repeated task or call.
+fn runs<'c>(ctx: &'c Ctx<'_>, visit: &Visit) -> Vec<&'c Visit> {
+    let inside = ctx.state().visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1);
+    inside
+        .filter(|it| {
+            it.element == visit.element && ctx.element(it.element).extras().repeat.is_some()
+        })
+        .collect()
 }
 
 /// True if an instance has a task of such a kind, and all others have asked nobody or have only prepared it.
@@ -179,13 +195,21 @@ pub(in crate::account) fn unheard_in_call(ctx: &Ctx<'_>) -> Option<Entry> {
     unread(ctx, last, Vec::new(), told, Some(Retry::Impossible))
 }
 
-/// True for a task that a deadline has approved, and no person, or a call with only such tasks.
+/// True for a task that a deadline has approved, and no person but assistants, or a call with only such tasks.
 fn is_passed_by_deadline(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     if let Some(child) = visit.called.last() {
         return called::inside(ctx, *child, |it| has_only(it, is_passed_by_deadline)) == Some(true);
     }
-    visit.done.iter().any(|it| it.automatic == Some(Automatic::Deadline))
-        && visit.decided.is_empty()
+    let runs = runs(ctx, visit);
+    if !runs.is_empty() {
+        return runs.iter().any(|it| is_passed_by_deadline(ctx, it))
+            && runs.iter().all(|it| is_passed_by_deadline(ctx, it) || is_passed(ctx, it));
+    }
+    let only_assists = |done: &Done| {
+        let part = |vote: &Transition| Some(done.vote.as_ref()?.unit_of(vote.task)?.part);
+        visit.decided.iter().all(|it| part(it) == Some(VotePart::Assist))
+    };
+    visit.done.iter().any(|it| it.automatic == Some(Automatic::Deadline) && only_assists(it))
         && words::is_approval(ctx.state().decision_at(visit))
 }
 
@@ -231,7 +255,7 @@ fn is_unheard(ctx: &Ctx<'_>, refused: Spot, lines: Spot, passed: &Visit) -> bool
     };
     // A payment that only the refusal leads to may be a refund.
     let is_approved = |it: &&Visit| match calls::leads_to_payment(ctx, it.element) {
-        true => ordinary.contains(&it.element) || has_found_nobody(passed),
+        true => ordinary.contains(&it.element) || has_found_nobody(ctx, passed),
         false => {
             is_goal(ctx, it)
                 && ordinary.contains(&it.element)

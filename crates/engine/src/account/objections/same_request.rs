@@ -19,14 +19,34 @@ use crate::key::LocalId;
 /// Those who have refused. None if nothing is refused, and empty for a rejected call.
 type Refusers = Option<BTreeSet<String>>;
 
-/// True if nothing that could answer a refusal has changed since a revision. Only what its node guards can, if that
-/// guards anything. If only others guard, the unguarded note of a clerk can't.
+/// True if the request is the one of a revision. What the people of a node change with their votes makes no new one
+/// for that node.
 pub(crate) fn is_same_request(
     ctx: &Ctx<'_>,
     branch: LocalId,
     node: ElementIndex,
     since: u64,
 ) -> bool {
+    let is_of_colleague = |it: &Changed| {
+        let vote = ctx.state().writer_of(&it.name).filter(|it| !it.person.is_empty());
+        !it.is_by_initiator && vote.and_then(|it| by_people::written_at(ctx, it)) == Some(node)
+    };
+    answers(ctx, branch, node, since).iter().all(is_of_colleague)
+}
+
+/// True if nobody has changed anything since a revision that could answer a refusal.
+pub(crate) fn has_same_values(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    since: u64,
+) -> bool {
+    answers(ctx, branch, node, since).is_empty()
+}
+
+/// The changes that could. Only what its node guards can, if that guards anything. If only others guard, the unguarded
+/// note of a clerk can't.
+fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Vec<Changed> {
     let is_guard = choices::is_guard(ctx, node);
     let is_note = |it: &Changed| {
         !it.is_by_initiator
@@ -34,10 +54,12 @@ pub(crate) fn is_same_request(
             && calls::has_guards(ctx)
             && !choices::is_guarded(ctx, &it.name)
     };
-    rests::changed(ctx.state(), branch, since, 0).iter().all(|it| match is_guard {
-        true => !could_answer(ctx, node, &it.name) && !names_item(ctx, node, &it.name),
-        false => is_bookkeeping(ctx, branch, &it.name) || is_note(it),
-    })
+    let mut found = rests::changed(ctx.state(), branch, since, 0);
+    found.retain(|it| match is_guard {
+        true => could_answer(ctx, node, &it.name) || names_item(ctx, node, &it.name),
+        false => !is_bookkeeping(ctx, branch, &it.name) && !is_note(it),
+    });
+    found
 }
 
 /// True if a change of a variable could answer the refusal of a guard. `*` covers notes too, so of what others than the

@@ -1,0 +1,99 @@
+//! Only people who decide in its place, or a new request of the initiator, answer a reject or a temporary step.
+
+use crate::derived_values::IDLE;
+use crate::one_account::Family;
+
+const PAY: &str = "job pay pays=true -> e\nend e";
+const GUARD: &str = "+guarded=amount +onReject=initiator";
+const STOP: &str = "the approval is not earned";
+const LATER: &str = "wait 3600000";
+
+fn started(process: &str, called: &str) -> Family {
+    let mut family = Family::start(&format!("{process}\n{PAY}"), called);
+    family.members.iter_mut().for_each(|it| it.may_stop = true);
+    family
+}
+
+fn state_after(process: &str, commands: &str) -> String {
+    let mut family = started(process, IDLE);
+    family.caller(commands);
+    family.state()
+}
+
+#[test]
+fn the_change_of_a_colleague_makes_no_new_request() {
+    let process = format!("start s -> m\nuser m who=fin,val +veto=val {GUARD} -> pay");
+    for (submit, change, wanted) in [("", "$amount=900", "m"), ("$amount=90", "", "pay")] {
+        let commands = format!(
+            "complete m user=val decision=reject; complete s user=ines {submit}; complete m user=fin {change}"
+        );
+        assert_eq!(state_after(&process, &commands), wanted, "{commands}");
+    }
+    let process = format!(
+        "start s -> m\nuser m who=fin,val +mode=all +order=sequential {GUARD} deadline=PT1H/pass -> pay"
+    );
+    let commands = format!(
+        "complete m user=fin; complete m user=val decision=reject; complete s user=ines; \
+        complete m user=fin $amount=900; {LATER}"
+    );
+    assert_eq!(state_after(&process, &commands), "m");
+}
+
+#[test]
+fn the_timer_of_a_call_pays_nothing_that_was_rejected_in_it() {
+    let process = "start s -> c\nCALL\nflow c -> pay\nboundary t on=c duration=PT1H -> pay";
+    let called = format!("start s -> m\nuser m who=max {GUARD} -> e\nend e");
+    let mut family = started(process, &called);
+    family.child("complete m user=max decision=reject");
+    family.caller(&format!("complete s user=ines; {LATER}"));
+    assert!(family.state().starts_with(STOP), "{}", family.state());
+
+    let mut family = started(process, &called);
+    family.child("complete m user=max decision=reject");
+    family.caller(&format!("complete s user=ines $amount=90; {LATER}"));
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn neither_an_assistant_nor_runs_without_a_decision_hear_an_appeal() {
+    let runs = |people: &str| {
+        format!(
+            "<userTask id='r'><extensionElements><quorate:approval guarded='amount' onSelf='skip'>\
+            <quorate:participant users='=p'/></quorate:approval><quorate:deadline after='PT1H' action='pass'/>\
+            </extensionElements><multiInstanceLoopCharacteristics><extensionElements><zeebe:loopCharacteristics \
+            inputCollection='={people}' inputElement='p'/></extensionElements></multiInstanceLoopCharacteristics>\
+            </userTask>\nflow r -> pay"
+        )
+    };
+    let assisted = "user r who=dan!lead,hal!assist +guarded=amount deadline=PT1H/pass -> pay";
+    for (appeal, commands, wanted) in [
+        (assisted.to_owned(), format!("complete r user=hal; {LATER}"), STOP),
+        (assisted.to_owned(), "complete r user=hal; complete r user=dan".to_owned(), "pay"),
+        (runs(r#"["dan","eva"]"#), LATER.to_owned(), STOP),
+        (runs(r#"["ines"]"#), LATER.to_owned(), STOP),
+        (runs(r#"["ines","dan"]"#), "complete r user=dan".to_owned(), "pay"),
+    ] {
+        let process = format!(
+            "start s -> m\nuser m who=max +guarded=amount -> x
+            xor x -> r [= decision = \"reject\"], pay default\n{appeal}"
+        );
+        let state =
+            state_after(&process, &format!("complete m user=max decision=reject; {commands}"));
+        assert!(state.starts_with(wanted), "{appeal}: {state}");
+    }
+}
+
+#[test]
+fn an_event_leads_no_payment_past_a_step_at_a_later_task() {
+    for (way, wanted) in
+        [("xor x -> f", STOP), ("xor x -> f [= amount > 1000], pay default", "pay")]
+    {
+        let process = format!(
+            "start s -> m\nuser m who=max -> x\nboundary t on=m duration=PT1H -> d\n{way}
+            user f who=cfo -> pay\nuser d who=dan -> pay"
+        );
+        let commands = format!("insert after=f who=law user=max; {LATER}; complete d user=dan");
+        let state = state_after(&process, &commands);
+        assert!(state.starts_with(wanted), "{way}: {state}");
+    }
+}
