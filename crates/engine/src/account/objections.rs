@@ -2,15 +2,17 @@
 //! speaks over it.
 
 mod same_request;
+mod turns;
 
 use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, Mode, OnReject};
 
 pub(crate) use self::same_request::{
-    before_line_back, could_answer, is_bookkeeping, is_same_request, is_unchanged,
+    before_line_back, could_answer, is_bookkeeping, is_same_item, is_same_request, is_unchanged,
     outlasts_initiator, refusers, refusers_in,
 };
+pub(crate) use self::turns::has_turns;
 use super::called::inside;
 use super::{Point, can_reach};
 use crate::approval::earlier_call::{self, Shared};
@@ -18,7 +20,7 @@ use crate::approval::lost_refusals::{is_going_back, is_retracted, objects, refus
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::{BackKind, UndoneBy};
-use crate::instance::{Doer, Instance, Transition, Undoer};
+use crate::instance::{Doer, Instance, Transition, Undoer, Visit};
 use crate::key::{Key, LocalId, Millis};
 
 /// The person whose return, reject or retract has undone a decision.
@@ -82,7 +84,8 @@ pub(crate) fn needs_person(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -
 /// True if what people have said at a node was undone since the last new submit, and a refusal may be among the
 /// decisions that the instance, or an earlier one of its call, no longer keeps.
 pub(super) fn may_have_forgotten(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    let (state, finished) = (ctx.state(), finished_at(ctx.state(), node));
+    let state = ctx.state();
+    let finished = finished(state, node).map(|it| it.gave).max();
     let since = state.account().submitted_at().max(finished.unwrap_or(0));
     let of_call = |there: &Ctx<'_>, shared: Shared| shared.request && forgets(there.state(), 0);
     let may_have_objected = state.has_had_objection(node) || state.account().called(node).is_some();
@@ -105,15 +108,13 @@ fn forgets_in(ctx: &Ctx<'_>, child: Key) -> bool {
     inside(ctx, child, read).unwrap_or(true)
 }
 
-/// When the last visit began in which people have decided a node.
-fn finished_at(state: &Instance, node: ElementIndex) -> Option<u64> {
+/// The visits in which people have decided a node.
+fn finished(state: &Instance, node: ElementIndex) -> impl Iterator<Item = &Visit> {
     let visits = state.visits_that_stand().into_iter().map(|it| it.1);
-    let finished =
-        visits.filter(|it| it.element == node && !it.decided.is_empty() && it.done.is_some());
-    finished.map(|it| it.gave).max()
+    visits.filter(move |it| it.element == node && !it.decided.is_empty() && it.done.is_some())
 }
 
-/// The decisions at a node that count, until their person or the whole node decides again, or a new submit
+/// The decisions at a node that count, until their person or a task with their place decides again, or a new submit
 /// brings another request.
 pub(crate) fn unanswered(
     ctx: &Ctx<'_>,
@@ -126,9 +127,12 @@ pub(crate) fn unanswered(
             there.state().decisions().iter().filter(|it| it.element == node).cloned(),
         ))
     };
-    let (state, finished) = (ctx.state(), finished_at(ctx.state(), node));
-    let earlier =
-        if finished.is_none() { earlier_call::replaced(ctx, of_call) } else { Vec::new() };
+    let (state, finished) = (ctx.state(), Vec::from_iter(finished(ctx.state(), node)));
+    let is_answered = |vote: &Transition, since: u64| {
+        finished.iter().any(|it| it.gave >= since && turns::answers(ctx, it, &vote.operator))
+    };
+    let earlier = earlier_call::replaced(ctx, of_call);
+    let earlier = earlier.iter().rev().flatten().flatten().filter(|it| !is_answered(it, 0));
     let is_of_request = |vote: &Transition| {
         vote.undone.as_ref().is_none_or(|it| it.revision > state.account().submitted_at())
             || is_same_request(ctx, Instance::ROOT_BRANCH, node, vote.revision)
@@ -136,16 +140,17 @@ pub(crate) fn unanswered(
     let own = state
         .decisions()
         .iter()
-        .filter(|it| it.element == node && Some(it.revision) > finished && is_of_request(it));
+        .filter(|it| it.element == node && !is_answered(it, it.revision) && is_of_request(it));
     // Somebody in a temporary step, or who was added, speaks only for themselves.
     let speaks_for_all = |vote: &Transition| {
         rules_of(ctx, node).mode == Mode::Any
             && !state.account().may_have_taken_steps()
             && state.ever_added_at(node).all(|it| it.person != vote.operator)
+            && !has_turns(ctx, node)
     };
     let mut found: Vec<Transition> = Vec::new();
-    for vote in earlier.iter().rev().flatten().flatten().chain(own).filter(|it| !is_retracted(it)) {
-        let decides_node = !refuses(vote) && speaks_for_all(vote);
+    for vote in earlier.chain(own).filter(|it| !is_retracted(it)) {
+        let decides_node = !found.is_empty() && !refuses(vote) && speaks_for_all(vote);
         found.retain(|it| !decides_node && it.operator != vote.operator);
         if counts(vote) {
             found.push(vote.clone());

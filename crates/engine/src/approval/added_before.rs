@@ -96,10 +96,11 @@ fn follow_words(
     let state = ctx.state();
     for (then, word) in state.words_of_added((branch, node)) {
         // The local variables of another branch are gone, so their sources count.
+        let is_same_item = objections::is_same_item(ctx, branch, node, word.until);
         let branch = if then == branch { branch } else { Instance::ROOT_BRANCH };
         let mut retracted = state.decisions().iter().filter(|it| lost_refusals::is_retracted(it));
         if retracted.any(|it| it.revision == word.until)
-            || !objections::is_same_request(ctx, branch, node, word.until)
+            || !(is_same_item || objections::is_same_request(ctx, branch, node, word.until))
             // Whoever approves with a change has not approved the value that they found.
             || word.approved_at.is_some_and(|it| !rests::of_vote(ctx, branch, node, it).is_empty())
         {

@@ -27,6 +27,7 @@ mod joins;
 mod objections;
 mod people;
 mod places;
+mod rejects;
 mod renumber;
 mod request;
 mod rule_book;

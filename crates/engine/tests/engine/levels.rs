@@ -325,3 +325,27 @@ fn a_log_of_what_stays_the_same_does_not_end_the_chain() {
     family.caller("complete a user=max; complete a user=dora");
     assert_eq!(family.state(), "pay");
 }
+
+/// A level for each of two people.
+fn chain_of(rules: &str, people: &str) -> Family {
+    let text = format!(
+        "start s -> a\nuser a who.users==people[level] +guarded=amount {rules} -> n\n{}
+        xor x -> a [= level <= 2], pay default\njob pay pays=true -> e\nend e",
+        script("n", "level", "level + 1", "x")
+    );
+    let mut family = Family::of(&text, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("person ines leader=boss; person boss; person max; person dora");
+    family.caller(&format!("start by=ines $level=1 $amount=100 $people={people}"));
+    family
+}
+
+#[test]
+fn the_yes_of_one_level_lets_no_deadline_approve_for_another_that_has_refused() {
+    for (change, is_paid) in [("", false), ("$amount=5", true)] {
+        let mut family = chain_of("+onReject=initiator deadline=PT1H/pass", r#"["max","dora"]"#);
+        family.caller("complete a user=max; complete a user=dora decision=reject");
+        family.caller(&format!("complete s user=ines {change}; complete a user=max; wait 3600000"));
+        assert_eq!(family.state() == "pay", is_paid, "{change}");
+    }
+}

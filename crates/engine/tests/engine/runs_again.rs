@@ -206,3 +206,76 @@ fn an_added_run_does_not_write_over_a_no_in_a_variable() {
         assert_eq!(family.state(), "rejected no", "{condition}");
     }
 }
+
+const SUBMIT: &str = "complete s user=ines";
+const HOUR: &str = "wait 3600000";
+const DEADLINE: &str = "<quorate:deadline after='PT1H' action='pass'/>";
+const TIMER: &str = "boundary t on=a duration=PT1H -> pay";
+
+/// A run for each of `items`, one after the other, and then a payment. A reject goes to the initiator.
+fn in_turns([rules, people, deadline, more]: [&str; 4], items: &str, acts: &str) -> Family {
+    let process = format!(
+        "start s -> a
+        <userTask id='a'><extensionElements><quorate:approval onReject='initiator' {rules}><quorate:participant {people}/>\
+        </quorate:approval>{deadline}</extensionElements>\
+        <multiInstanceLoopCharacteristics isSequential='true' quorate:collection='= items' quorate:elementVariable='it'/></userTask>
+        flow a -> pay\njob pay pays=true -> e\nend e\n{more}"
+    );
+    let mut family = Family::of(&process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("person ines leader=boss; person boss; person ian groups=it; person law");
+    family.caller("person lea groups=law; person lou groups=law; person fay groups=fin");
+    family.caller(&format!("start by=ines $amount=100 $urgent=false $items={items}; {acts}"));
+    family
+}
+
+fn is_paid(family: &Family) -> bool {
+    family.state() == "pay"
+}
+
+#[test]
+fn only_its_own_place_answers_the_reject_of_a_run() {
+    let refused = format!(
+        "complete a user=ian; complete a user=lea decision=reject; {SUBMIT}; complete a user=ian"
+    );
+    for (deadline, timer, answer, pays) in [
+        (DEADLINE, "", "", false),
+        ("", TIMER, "", false),
+        ("", TIMER, "complete a user=lea; ", true),
+        ("", TIMER, "complete a user=lou; ", true),
+    ] {
+        let file = ["guarded='amount'", "groups='= it'", deadline, timer];
+        let family = in_turns(file, r#"["it","law","fin"]"#, &format!("{refused}; {answer}{HOUR}"));
+        assert_eq!(is_paid(&family), pays, "{timer} {answer}: {}", family.state());
+    }
+}
+
+#[test]
+fn a_refused_item_stays_refused_whatever_becomes_of_the_others() {
+    let refused = format!("complete a user=ian; complete a user=ian decision=reject; {SUBMIT}");
+    for (deadline, timer, then, pays) in [
+        (DEADLINE, "", " $items=[9000]", false),
+        (DEADLINE, "", " $items=[20,9000]; complete a user=ian", false),
+        (DEADLINE, "", "; complete a user=ian", false),
+        (DEADLINE, "", " $items=[8000]", true),
+        (DEADLINE, "", " $items=[9000,20]; complete a user=ian", true),
+        ("", TIMER, "; complete a user=ian", false),
+        ("", TIMER, " $items=[10,8000]; complete a user=ian", true),
+    ] {
+        let file = ["guarded='it'", "users='ian'", deadline, timer];
+        let family = in_turns(file, "[10,9000]", &format!("{refused}{then}; {HOUR}"));
+        assert_eq!(is_paid(&family), pays, "{timer} {then}: {}", family.state());
+    }
+}
+
+#[test]
+fn an_added_approver_follows_the_item_that_they_have_refused() {
+    let acts = format!(
+        "complete a user=ian; add a user=ian who=law; complete a user=law decision=reject; \
+        {SUBMIT} $items=[20,9000]; complete a user=ian; complete a user=ian"
+    );
+    let mut family = in_turns(["guarded='it'", "users='ian'", "", ""], "[10,9000]", &acts);
+    assert_eq!(family.state(), "a");
+    family.caller("complete a user=law");
+    assert!(is_paid(&family));
+}

@@ -6,14 +6,16 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, OnReject};
 use expr::Value;
 
+use super::turns;
 use crate::account::rests::{self, Changed};
+use crate::account::words::EVERY;
 use crate::account::{by_people, called, calls, choices, derived, interrupted, locals, way};
 use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::event::UndoneBy;
-use crate::instance::{Instance, OUTCOME_VARIABLES, Transition};
+use crate::instance::{Instance, OUTCOME_VARIABLES, Transition, Visit};
 use crate::key::LocalId;
 
 /// Those who have refused. None if nothing is refused, and empty for a rejected call.
@@ -96,7 +98,48 @@ pub(crate) fn refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Re
         is_same_request(ctx, if at < began { Instance::ROOT_BRANCH } else { branch }, node, at)
     };
     follow(ctx, (branch, node), &is_same, &|it| it.revision < began, &mut found);
+    for it in state.account().rejects_at(node).filter(|it| it.at < began) {
+        let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
+        // An event around the runs cuts off all of them.
+        let is_among_runs = || {
+            it.is_of_run() && runs.is_empty() && is_same(it.at) && has_same_runs(ctx, node, it.at)
+        };
+        if (is_same_item(ctx, branch, node, it.at) || is_among_runs())
+            && !visits
+                .any(|visit| it.was_item_heard_at(visit) && !interrupted::has_refused(ctx, visit))
+        {
+            found.get_or_insert_default().insert(it.person.clone());
+        }
+    }
     found
+}
+
+/// True if nothing has changed since a revision that says which runs there are at or around a node.
+fn has_same_runs(ctx: &Ctx<'_>, node: ElementIndex, since: u64) -> bool {
+    let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, since, 0);
+    changed.iter().all(|it| !chooses_runs(ctx, node, &it.name))
+}
+
+fn chooses_runs(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    ctx.model.around(node).any(|it| ctx.model.read_by_runs(it).contains(&name))
+}
+
+/// True if a guard has rejected at a revision in a run for the item that a branch has, and nothing else that could answer
+/// it has changed. The other items can't, unless it guards their list.
+pub(crate) fn is_same_item(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, at: u64) -> bool {
+    let (state, guarded) = (ctx.state(), &rules_of(ctx, node).guarded);
+    let is_only_list = |name: &str| {
+        chooses_runs(ctx, node, name) && guarded.iter().all(|it| it != name && it != EVERY)
+    };
+    !guarded.is_empty()
+        && state
+            .account()
+            .rejects_at(node)
+            .any(|it| it.at == at && it.is_for_items_of(state, branch))
+        && rests::changed(state, Instance::ROOT_BRANCH, at, 0).iter().all(|it| {
+            is_only_list(&it.name)
+                || !(could_answer(ctx, node, &it.name) || names_item(ctx, node, &it.name))
+        })
 }
 
 /// Those whose refusal lines have led back to a node, unless the initiator has brought another request.
@@ -127,11 +170,11 @@ enum Say<'s> {
     Refuses(&'s str),
     Agrees(&'s str),
     IsRefused,
-    IsApproved,
+    IsApproved(&'s Visit),
 }
 
 /// Goes through the visits of a node that stand, without those for other items than a branch has, and through the votes
-/// that `takes` picks. A refusal lasts until its person or the whole node approves, and that is not undone.
+/// that `takes` picks. A refusal lasts until its person or a task with their place approves, and that is not undone.
 fn follow(
     ctx: &Ctx<'_>,
     (from, node): (LocalId, ElementIndex),
@@ -160,10 +203,11 @@ fn follow(
             says.extend(people.map(|it| (visit.gave, Say::Refuses(&it.operator))));
             says.push((visit.gave, Say::IsRefused));
         } else if !state.is_let_go() {
-            says.push((visit.gave, Say::IsApproved));
+            says.push((visit.gave, Say::IsApproved(visit)));
         }
     }
-    if found.is_none() && says.iter().all(|it| matches!(it.1, Say::Agrees(_) | Say::IsApproved)) {
+    if found.is_none() && says.iter().all(|it| matches!(it.1, Say::Agrees(_) | Say::IsApproved(_)))
+    {
         return;
     }
     says.sort_by_key(|it| it.0);
@@ -172,7 +216,12 @@ fn follow(
             Say::Refuses(person) => _ = found.get_or_insert_default().insert(person.to_owned()),
             Say::Agrees(person) => _ = found.take_if(|it| it.remove(person) && it.is_empty()),
             Say::IsRefused => _ = found.get_or_insert_default(),
-            Say::IsApproved => *found = None,
+            Say::IsApproved(visit) => {
+                found.take_if(|people| {
+                    people.retain(|it| !turns::answers(ctx, visit, it));
+                    people.is_empty()
+                });
+            }
         }
     }
 }

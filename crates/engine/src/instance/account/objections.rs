@@ -8,6 +8,7 @@ use expr::Value;
 use serde::{Deserialize, Serialize};
 
 use super::Account;
+use super::rejects::Reject;
 use crate::event::{
     BackEvent, BackKind, CallEvent, Event, ItemChange, ItemChanged, OutcomeClass, Renumbering,
     TaskDecided, TaskEvent, TaskOrigin, UndoneBy, WentBack,
@@ -22,6 +23,7 @@ pub(super) struct Objections {
     unanswered: Vec<Objection>,
     /// Work items whose refusal is void because a value has changed, and that are not decided anew.
     voided: BTreeSet<LocalId>,
+    pub(super) rejects: Vec<Reject>,
 }
 
 /// A task or call that has not approved.
@@ -37,6 +39,7 @@ pub(crate) struct Objection {
 impl Objections {
     pub(super) fn renumber(&mut self, new: &Renumbering) {
         self.unanswered.retain_mut(|it| new.element(it.node).map(|to| it.node = to).is_some());
+        self.rejects.retain_mut(|it| new.element(it.node).map(|to| it.node = to).is_some());
     }
 }
 
@@ -85,6 +88,13 @@ impl Instance {
                 if told.operation == UndoneBy::Back(BackKind::Retract) =>
             {
                 self.account.forget_objections(|it| told.undone.contains(&it.at));
+                if self.account.has_refusal {
+                    self.account
+                        .seldom()
+                        .objections
+                        .rejects
+                        .retain(|it| !told.undone.contains(&it.at));
+                }
             }
             _ => {}
         }
@@ -96,6 +106,7 @@ impl Instance {
                 if let Some((task, _)) = self.item(it.item).filter(|_| refuses(decision.as_deref()))
                 {
                     self.enter_refusal(self.activities[&task].element, it.by.as_deref());
+                    self.enter_reject(it.item, it.by.as_deref());
                 }
                 if self.account.has_objected(it.item) {
                     self.account.seldom().objections.voided.remove(&it.item);
@@ -115,7 +126,11 @@ impl Instance {
     fn enter_word_of_task(&mut self, it: &TaskDecided) {
         let node = self.activities[&it.task].element;
         let is_step = |it: &TaskOrigin| matches!(it, TaskOrigin::Inserted { .. });
+        self.enter_hearing(it.task);
         if refuses(it.decision.as_deref()) {
+            if it.is_vote {
+                self.enter_reject(it.task, it.by.as_deref());
+            }
             if it.is_vote || it.automatic.is_some() {
                 self.enter_refusal(node, it.by.as_deref());
             }

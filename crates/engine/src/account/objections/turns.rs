@@ -1,0 +1,30 @@
+//! In runs, or in a loop that the file draws, one walk can ask other people at each visit of a node. The decision of such a
+//! visit answers only those whose place it had.
+
+use bpmn::ElementIndex;
+
+use crate::account::{Point, can_reach};
+use crate::back::rules_of;
+use crate::ctx::Ctx;
+use crate::instance::Visit;
+use crate::people;
+
+/// True for a node whose people can differ from one visit of a walk to the next.
+pub(crate) fn has_turns(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let (model, skip) = (ctx.model, rules_of(ctx, node).auto_skip.as_ref());
+    let may_differ =
+        model.asks_at(node).any(|it| Some(it) != skip) || people::are_named_by_worker(model, node);
+    may_differ
+        && (model.around(node).any(|it| ctx.element(it).extras().repeat.is_some())
+            || can_reach(model.definition(), [Point::Out(node)], None).contains(&Point::In(node)))
+}
+
+/// True if the decision of a visit answers what a person has said at its node before.
+pub(super) fn answers(ctx: &Ctx<'_>, visit: &Visit, person: &str) -> bool {
+    let (state, node) = (ctx.state(), visit.element);
+    let has_place_of = |one, other| state.in_same_place(node, one).any(|it| it == other);
+    let mut voters = visit.decided.iter().map(|it| it.operator.as_str());
+    voters.any(|it| has_place_of(it, person) || has_place_of(person, it))
+        || state.account().rejects_at(node).any(|it| it.person == person && it.was_heard_at(visit))
+        || !has_turns(ctx, node)
+}
