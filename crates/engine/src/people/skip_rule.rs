@@ -6,6 +6,7 @@ use bpmn::{Approval, ElementIndex, ElementKind, UserTask};
 
 use super::named_people::{self, failed};
 use super::{CantFind, Desk};
+use crate::account::objections;
 use crate::approval::still_owed;
 use crate::data::evaluate;
 
@@ -26,7 +27,23 @@ pub(super) fn is_wanted(desk: &Desk<'_, '_>, rules: &Approval) -> Result<bool, C
     if is_wanted {
         evaluate::check_no_guess(desk.ctx, desk.branch, condition).map_err(failed)?;
     }
-    Ok(is_wanted)
+    Ok(is_wanted && !has_refuser(desk, rules))
+}
+
+/// True for a run or level of somebody who has refused this very request. The others would approve the node without them.
+fn has_refuser(desk: &Desk<'_, '_>, rules: &Approval) -> bool {
+    let (ctx, node) = (desk.ctx, desk.element);
+    let refusers =
+        objections::has_turns(ctx, node).then(|| objections::refusers(ctx, desk.branch, node));
+    let Some(refusers) = refusers.flatten() else { return false };
+    let units = named_people::units(desk, rules).map(|it| it.units).unwrap_or_default();
+    refusers.iter().flat_map(|it| ctx.state().in_same_place(node, it)).any(|person| {
+        let groups = desk.directory.groups_of(person).unwrap_or_default();
+        units.iter().any(|unit| {
+            unit.users.iter().any(|it| it == person)
+                || unit.groups.iter().any(|it| groups.contains(it))
+        })
+    })
 }
 
 /// True if a following task has no participant yet. Then somebody has to choose one here.

@@ -251,6 +251,17 @@ fn only_its_own_place_answers_the_reject_of_a_run() {
 }
 
 #[test]
+fn a_run_that_has_refused_is_not_skipped_for_the_same_request() {
+    let file = ["guarded='amount' autoSkip='= it = \"lea\" and urgent'", "users='= it'", "", ""];
+    for (change, wanted) in [("", "a"), ("$amount=5", "pay")] {
+        let acts = format!(
+            "complete a user=ian; complete a user=lea decision=reject; {SUBMIT} {change}; complete a user=ian $urgent=true"
+        );
+        assert_eq!(in_turns(file, r#"["ian","lea"]"#, &acts).state(), wanted);
+    }
+}
+
+#[test]
 fn a_refused_item_stays_refused_whatever_becomes_of_the_others() {
     let refused = format!("complete a user=ian; complete a user=ian decision=reject; {SUBMIT}");
     for (deadline, timer, then, pays) in [
