@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 
+use bpmn::{ElementIndex, OnSelf};
 use expr::Value;
 
-use super::{refusals, rests, way};
+use super::rests::her_values;
+use super::{objections, refusals, rests, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::event::{Automatic, DebtKind};
-use crate::instance::{DECISION, Visit};
+use crate::instance::{Carried, DECISION, ItemState, Task, Visit};
 use crate::key::LocalId;
 use crate::model;
 
@@ -44,8 +46,52 @@ pub(super) fn has_lapsed(ctx: &Ctx<'_>, spot: Spot) -> bool {
     earlier(ctx, spot.branch, spot.visit(ctx.state())).is_some_and(|it| !it.1.is_empty())
 }
 
+/// The variables that outdate a skip, also that of the initiator's place.
+pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    [of_earlier_approval(ctx, branch, visit), of_initiator(ctx, branch, visit)].concat()
+}
+
+/// The guarded variables that have changed since her run or level was skipped, if `onSelf` would not speak for her now.
+/// The rules of the node no longer tell whose turn that was, so its result does.
+fn of_initiator(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    let (state, node) = (ctx.state(), visit.element);
+    let at = visit.done.as_deref().and_then(|done| {
+        let of_place = done.vote.as_deref().and_then(passed_for_her_at);
+        of_place.or((done.automatic == Some(Automatic::Initiator)).then_some(done.revision))
+    });
+    let Some(at) = at.filter(|_| is_no_longer_hers(ctx, branch, node)) else { return Vec::new() };
+    let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
+    let changed = rests::changed(state, branch, at.max(waived), 0).into_iter();
+    changed.map(|it| it.name).filter(|it| rests::guards_source_of(ctx, node, it)).collect()
+}
+
+/// True if the earlier task that a branch has gone back to has such a place. Its people are then chosen anew.
+pub(crate) fn has_outdated_place(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> bool {
+    let state = ctx.state();
+    let earlier = state.branch(branch).readmission.iter().flat_map(|it| &it.vote);
+    let mut people = earlier.flat_map(|it| it.items.values()).filter_map(|it| it.person());
+    rules_of(ctx, node).on_self == OnSelf::Skip
+        && people.any(|it| state.initiator() == Some(it))
+        && is_no_longer_hers(ctx, branch, node)
+}
+
+fn is_no_longer_hers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> bool {
+    objections::has_turns(ctx, node) && her_values::has_others(ctx, branch, node)
+}
+
+/// When `onSelf` approved the initiator's place in a task.
+fn passed_for_her_at(task: &Task) -> Option<u64> {
+    task.items.values().find_map(|it| {
+        let ItemState::Decided { revision, carried, .. } = &it.state else { return None };
+        let (Carried::Automatic(why) | Carried::Before(Some(why))) = carried.as_ref()? else {
+            return None;
+        };
+        (*why == Automatic::Initiator).then_some(*revision)
+    })
+}
+
 /// The variables that outdate such an approval, unless a new request would skip the node too.
-pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, skip: &Visit) -> Vec<Arc<str>> {
+fn of_earlier_approval(ctx: &Ctx<'_>, branch: LocalId, skip: &Visit) -> Vec<Arc<str>> {
     let Some((approval, mut names)) = earlier(ctx, branch, skip) else { return Vec::new() };
     let waived = ctx.state().account().waived_at(DebtKind::Value, skip.gave).unwrap_or(0);
     names.retain(|it| ctx.state().changed_at(it) > waived);

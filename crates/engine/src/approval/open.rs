@@ -97,6 +97,7 @@ pub(crate) fn open(
 /// True if the people from before were chosen by values that have changed or are gone, or some of them are lost.
 fn are_outdated(ctx: &Ctx<'_>, site: (LocalId, ElementIndex), rules: &Approval) -> bool {
     !rests::of_people(ctx, site.0, site.1).is_empty()
+        || crate::account::skipped::has_outdated_place(ctx, site.0, site.1)
         || people::check_choice(ctx, site.0, rules).is_err()
         || debts::lost_people(ctx.state(), site, rules, u64::MAX).next().is_some()
 }

@@ -349,3 +349,19 @@ fn the_yes_of_one_level_lets_no_deadline_approve_for_another_that_has_refused() 
         assert_eq!(family.state() == "pay", is_paid, "{change}");
     }
 }
+
+#[test]
+fn the_skipped_level_of_the_initiator_is_only_for_her_values() {
+    let mut family = chain_of("+onSelf=skip", r#"["ines","dora"]"#);
+    says(&family.caller("complete a user=dora $amount=900"), "VOTES_ASKED_AGAIN");
+    family.caller("complete a user=boss; complete a user=dora");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn her_skipped_place_in_a_level_goes_to_her_manager_when_its_other_voter_changes_the_value() {
+    let mut family = chain_of("+onSelf=skip +mode=all", r#"[["ines","max"],"dora"]"#);
+    family.caller("complete a user=max $amount=900; complete a user=dora");
+    family.caller("complete a user=max; complete a user=boss; complete a user=dora");
+    assert_eq!(family.state(), "pay");
+}

@@ -290,3 +290,14 @@ fn an_added_approver_follows_the_item_that_they_have_refused() {
     family.caller("complete a user=law");
     assert!(is_paid(&family));
 }
+
+#[test]
+fn the_skipped_run_of_the_initiator_is_only_for_her_values() {
+    for items in [r#"["ines","ian"]"#, r#"[["ines","fay"],"ian"]"#] {
+        let fay = if items.contains("fay") { "complete a user=fay; " } else { "" };
+        let file = ["guarded='amount' onSelf='skip' mode='all'", "users='= it'", "", ""];
+        let mut family = in_turns(file, items, &format!("{fay}complete a user=ian $amount=900"));
+        family.caller(&format!("{fay}complete a user=boss; complete a user=ian"));
+        assert!(is_paid(&family), "{items}: {}", family.state());
+    }
+}
