@@ -19,7 +19,7 @@ use crate::approval::valid_decisions;
 use crate::back::{Held, Spot};
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::event::{DebtKind, Fate, Waived};
+use crate::event::{Automatic, DebtKind, Fate, Waived};
 use crate::flow::route;
 use crate::instance::{
     Activity, DECISION, Doer, EffectRecord, EffectState, Instance, Place, Transition, Visit,
@@ -247,7 +247,14 @@ fn broken_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
     };
     let others =
         way_for(ctx, Some(branch)).into_iter().filter(|it| !std::ptr::eq(it.visit(state), here));
-    let found = others.filter_map(|it| unfinished(ctx, it).filter(|_| is_before(it.visit(state))));
+    let found = others.filter_map(|it| {
+        // `paysFor` says what a further round of the same runs may pay.
+        let of_runs = || {
+            unfinished_runs(ctx, it.visit(state))
+                .filter(|_| it.visit(state).element != here.element)
+        };
+        unfinished(ctx, it).or_else(of_runs).filter(|_| is_before(it.visit(state)))
+    });
     found.collect()
 }
 
@@ -256,7 +263,9 @@ fn unfinished(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let record = state.effects().get((visit.element, visit.number));
     let all = |there: &Ctx<'_>| {
-        let found = way_for(there, None).into_iter().filter_map(|it| unfinished(there, it));
+        let found = way_for(there, None).into_iter().filter_map(|it| {
+            unfinished(there, it).or_else(|| unfinished_runs(there, it.visit(there.state())))
+        });
         Vec::from_iter(found.flat_map(|it| it.0))
     };
     // Of several cashiers, one may have paid before a refusal or a deadline ended their task.
@@ -284,6 +293,20 @@ fn unfinished(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
         }
     };
     (!nodes.is_empty()).then_some((nodes, visit.gave.max(since)))
+}
+
+/// What the runs of a task have paid, if a deadline or a refusal has ended one of them and the flow has gone on.
+fn unfinished_runs(ctx: &Ctx<'_>, visit: &Visit) -> Option<(Vec<String>, u64)> {
+    let state = ctx.state();
+    let region =
+        visit.region.filter(|it| visit.left > 0 && state.has_runs_of(*it, visit.element))?;
+    let runs = state.visits_in(vec![region]).into_iter().map(|it| it.1);
+    let runs = runs.filter(|it| it.element == visit.element);
+    let is_given_up = runs.clone().flat_map(|it| &it.done).any(|it| {
+        it.automatic == Some(Automatic::Deadline) || it.decision.as_deref().is_some_and(is_refusal)
+    });
+    let nodes = Vec::from_iter(runs.filter(|_| is_given_up).flat_map(|it| paid_at(ctx, it)));
+    (!nodes.is_empty()).then_some((nodes, visit.gave))
 }
 
 /// The visits that stand, without those for other items than that of a branch.

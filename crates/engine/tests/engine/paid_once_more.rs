@@ -157,3 +157,19 @@ fn a_deputy_without_an_answer_frees_no_second_payment() {
         }
     }
 }
+
+#[test]
+fn the_line_of_a_deadline_does_not_pay_what_another_run_has_paid() {
+    let process = "<userTask id='pay' quorate:pays='true'><extensionElements><quorate:approval>\
+        <quorate:participant users='tom'/></quorate:approval><quorate:deadline after='PT1H' action='line' decision='late'/>\
+        </extensionElements><multiInstanceLoopCharacteristics isSequential='true'><loopCardinality>2</loopCardinality>\
+        </multiInstanceLoopCharacteristics></userTask>
+        flow pay -> x\nxor x -> hand [= decision = \"late\"], e default\nuser hand who=boss pays=true -> e";
+    let mut family = start(process);
+    family.caller("complete pay user=tom; wait 3600000");
+    says(&family.state(), PAID);
+
+    let mut family = start(process);
+    family.caller("wait 3600000; wait 3600000");
+    assert_eq!(family.state(), "hand");
+}
