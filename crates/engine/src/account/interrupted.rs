@@ -23,7 +23,7 @@ use super::{
 };
 use crate::REJECT;
 use crate::approval::lost_refusals::objectors_at;
-use crate::back::{Spot, rules_of};
+use crate::back::{Spot, return_to_caller, rules_of};
 use crate::ctx::Ctx;
 use crate::element::event_sub_process;
 use crate::event::{DebtKind, Done};
@@ -240,21 +240,26 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     ahead.into_iter().filter(decides).filter(is_owed).filter(still_counts).collect()
 }
 
-/// True if a reject in an earlier instance of a call has sent the same request back.
+/// True if a reject in an earlier instance of a call has sent the same request back, and its node has not approved since.
 fn has_refused_before(ctx: &Ctx<'_>, call: ElementIndex) -> bool {
-    let has_refusal =
-        |there: &Ctx<'_>| there.state().account().objections(|it| it.is_refusal).next().is_some();
-    ctx.state().account().objections(|it| it.node == call).next().is_some()
-        && objections::calls(ctx).iter().any(|it| {
-            it.call == call
-                && called::inside(ctx, it.child, |there| has_refusal(there) && is_returned(there))
-                    == Some(true)
+    let mut refused = BTreeSet::new();
+    for it in objections::calls(ctx).iter().filter(|it| it.call == call) {
+        called::inside(ctx, it.child, |there| {
+            let (state, id) = (there.state(), |node| there.element(node).id.clone());
+            for (_, visit) in
+                state.visits_that_stand().iter().filter(|it| has_approved(there, it.1))
+            {
+                refused.remove(&id(visit.element));
+            }
+            if return_to_caller::has_returned(state)
                 && objections::is_same_request(ctx, Instance::ROOT_BRANCH, call, it.began_at)
-        })
-}
-
-fn is_returned(ctx: &Ctx<'_>) -> bool {
-    ctx.state().outcome().is_some_and(|it| it.code == crate::back::return_to_caller::RETURNED)
+            {
+                refused
+                    .extend(state.account().objections(|it| it.is_refusal).map(|it| id(it.node)));
+            }
+        });
+    }
+    !refused.is_empty() && ctx.state().account().objections(|it| it.node == call).next().is_some()
 }
 
 /// True for a refused task or a rejected call.

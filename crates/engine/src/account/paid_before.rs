@@ -295,13 +295,15 @@ fn unfinished(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
     (!nodes.is_empty()).then_some((nodes, visit.gave.max(since)))
 }
 
-/// What the runs of a task have paid, if a deadline or a refusal has ended one of them and the flow has gone on.
+/// What the runs of a task have paid, if a deadline or a refusal has ended one of them, and the flow has gone on
+/// without another round.
 fn unfinished_runs(ctx: &Ctx<'_>, visit: &Visit) -> Option<(Vec<String>, u64)> {
     let state = ctx.state();
-    let region =
-        visit.region.filter(|it| visit.left > 0 && state.has_runs_of(*it, visit.element))?;
-    let runs = state.visits_in(vec![region]).into_iter().map(|it| it.1);
-    let runs = runs.filter(|it| it.element == visit.element);
+    let is_newer = |it: &Visit| it.element == visit.element && it.gave > visit.left;
+    if visit.left == 0 || state.visits_that_stand().iter().any(|it| is_newer(it.1)) {
+        return None;
+    }
+    let runs = way::runs_of(state, visit).into_iter();
     let is_given_up = runs.clone().flat_map(|it| &it.done).any(|it| {
         it.automatic == Some(Automatic::Deadline) || it.decision.as_deref().is_some_and(is_refusal)
     });

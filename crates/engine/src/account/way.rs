@@ -130,6 +130,13 @@ pub(super) fn runs_around(
     state.branches_around(branch).filter(is_run).collect()
 }
 
+/// The runs of a repeated activity.
+pub(super) fn runs_of<'s>(state: &'s Instance, visit: &Visit) -> Vec<&'s Visit> {
+    let region = visit.region.filter(|it| state.has_runs_of(*it, visit.element));
+    let inside = state.visits_in(Vec::from_iter(region)).into_iter().map(|it| it.1);
+    inside.filter(|it| it.element == visit.element).collect()
+}
+
 /// True for a branch in a run beside one of these.
 fn is_beside(state: &Instance, runs: &[LocalId], branch: LocalId) -> bool {
     runs.iter().any(|run| {

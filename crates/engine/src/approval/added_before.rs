@@ -108,7 +108,14 @@ fn follow_words(
         }
         found.retain(|it| state.in_same_place(node, &it.person).all(|it| it != word.person));
         if word.approved_at.is_none() && !word.is_waived {
-            found.push(word.clone());
+            // Their place may have changed hands since.
+            let later = state.added_at((branch, node)).map(|it| &it.1.person);
+            let heir =
+                later.filter(|it| state.in_same_place(node, it).any(|it| it == word.person)).last();
+            found.push(AddedApprover {
+                person: heir.unwrap_or(&word.person).clone(),
+                ..word.clone()
+            });
         }
     }
 }

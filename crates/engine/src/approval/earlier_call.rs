@@ -296,7 +296,7 @@ fn added_in(ctx: &Ctx<'_>, node: ElementIndex, earlier: &Earlier) -> Vec<AddedAp
             .iter()
             .any(|it| it.decision.as_deref() == Some(crate::REJECT));
         (!has_rejected || back::rules_of(ctx, node).back.resubmit == Resubmit::StraightBack)
-            && there.state().outcome().is_some_and(|it| it.code == back::return_to_caller::RETURNED)
+            && back::return_to_caller::has_returned(there.state())
     };
     let is_owed = |there: &Ctx<'_>, it: &AddedApprover| {
         earlier.is_same_round

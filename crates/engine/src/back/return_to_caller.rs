@@ -22,7 +22,7 @@ use super::{leave, undo};
 /// The name under which a caller refers to the initiator of the root instance.
 const INITIATOR: &str = "initiator";
 /// Code of the outcome of an instance that was returned to its caller.
-pub(crate) const RETURNED: &str = "returned";
+const RETURNED: &str = "returned";
 
 /// Nodes of this instance, and of its callers, that a called instance may return to.
 pub(crate) fn caller_path(ctx: &Ctx<'_>, branch: LocalId, call: ElementIndex) -> CallerPath {
@@ -225,4 +225,9 @@ pub(crate) fn child_returned(
             ctx.park(branch, element, IncidentCode::CallFailed, message);
         }
     }
+}
+
+/// True for a called instance that has ended by sending the request back to a caller.
+pub(crate) fn has_returned(state: &crate::Instance) -> bool {
+    state.outcome().is_some_and(|it| it.code == RETURNED)
 }

@@ -35,7 +35,13 @@ fn has_refuser(desk: &Desk<'_, '_>, rules: &Approval) -> bool {
     let (ctx, node) = (desk.ctx, desk.element);
     let refusers =
         objections::has_turns(ctx, node).then(|| objections::refusers(ctx, desk.branch, node));
-    let Some(refusers) = refusers.flatten() else { return false };
+    let Some(mut refusers) = refusers.flatten() else { return false };
+    refusers.retain(|person| {
+        let mut own =
+            ctx.state().account().rejects_at(node).filter(|it| it.person == *person).peekable();
+        own.peek().is_none()
+            || own.any(|it| !it.is_of_run() || it.is_for_items_of(ctx.state(), desk.branch))
+    });
     let units = named_people::units(desk, rules).map(|it| it.units).unwrap_or_default();
     refusers.iter().flat_map(|it| ctx.state().in_same_place(node, it)).any(|person| {
         let groups = desk.directory.groups_of(person).unwrap_or_default();

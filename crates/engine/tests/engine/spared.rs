@@ -421,6 +421,37 @@ fn a_flag_that_follows_from_any_old_result_is_one() {
 }
 
 #[test]
+fn an_old_result_makes_no_leftover_of_a_flag_behind_the_merge_of_its_lines() {
+    let mut family = Family::start(
+        &format!(
+            "start s -> d\nuser d assignee=ines -> q\nxor q -> h [= customer != null], o default\njob o -> h
+            xor h -> no [= amount > 50], yes default
+            eval yes do==true result=small -> g\neval no do==false result=small -> g
+            xor g -> pay [= small], a default\nuser a who=cfo +guarded=amount -> pay\n{PAY}"
+        ),
+        IDLE,
+    );
+    family.caller("complete d user=ines; complete-job o $customer=1; return a user=cfo to=d");
+    family.caller("complete d user=ines $amount=8");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn the_initiator_sets_no_count_past_who_has_refused() {
+    let mut family = Family::of(
+        &format!(
+            "start s -> d\nuser d who=ines -> t\neval t do==n+1 result=n -> g\nxor g -> pay [= n > 1], a default
+            user a who=cfo +guarded=amount -> x\nxor x -> d [= decision = \"reject\"], pay default\n{PAY}"
+        ),
+        IDLE,
+    );
+    family.members[0].may_stop = true;
+    family.caller("start by=ines $amount=9 $n=0; complete d user=ines");
+    family.caller("complete a user=cfo decision=reject; complete d user=ines $n=5");
+    assert!(family.state().contains(STOP), "{}", family.state());
+}
+
+#[test]
 fn a_flag_of_the_callers_caller_spares_nobody() {
     let caller = format!(
         "start s -> c\n{}\nflow c -> x\nxor x -> fix [= calledOutcomeClass = \"rejected\"], pay default

@@ -97,3 +97,63 @@ fn an_event_leads_no_payment_past_a_step_at_a_later_task() {
         assert!(state.starts_with(wanted), "{way}: {state}");
     }
 }
+
+/// A task `m` with a run for each `r` of `rs`, one after the other.
+fn in_turn(attributes: &str, rules: &str, who: &str) -> String {
+    format!(
+        "<userTask id='m' {attributes}><extensionElements><quorate:approval {rules}><quorate:participant users='{who}'/>\
+        </quorate:approval></extensionElements><multiInstanceLoopCharacteristics isSequential='true'>\
+        <extensionElements><zeebe:loopCharacteristics inputCollection='=rs' inputElement='r'/></extensionElements>\
+        </multiInstanceLoopCharacteristics></userTask>"
+    )
+}
+
+#[test]
+fn a_reject_that_is_answered_or_about_another_item_holds_nothing_up() {
+    let by_item = in_turn("", "guarded='r' onReject='initiator' autoSkip='=r &lt; 100'", "max");
+    let paying = in_turn("quorate:pays='true' quorate:paysFor='r'", "", "hal");
+    let rework = "xor x -> d [= decision = \"reject\"], pay default\nuser d who=ines -> m";
+    let cases = [
+        (
+            format!("{by_item}\nflow m -> pay"),
+            "$rs=[5,500]; complete m user=max decision=reject; complete s user=ines; complete m user=max",
+        ),
+        (
+            format!("{paying}\nflow m -> x\n{rework}"),
+            "$rs=[1,2]; complete m user=hal; complete m user=hal decision=reject; \
+            complete d user=ines $rs=[2]; complete m user=hal",
+        ),
+        (
+            format!(
+                "user m who==boss +guarded=amount deadline=PT1H/pass -> y
+                xor y -> d [= decision = \"reject\"], f default\nuser f who=fin -> x\n{rework}"
+            ),
+            "$amount=9 $boss=ann; complete m user=ann decision=reject; complete d user=ines $boss=bob; \
+            complete m user=bob; complete f user=fin decision=reject; complete d user=ines; wait 3600000; \
+            complete f user=fin",
+        ),
+        (
+            format!("user m who=fin {GUARD} -> pay"),
+            "$amount=9; add m user=fin who=law; complete m user=law decision=reject; complete s user=ines; \
+            transfer m user=law to=sam; return m user=sam to=initiator; complete s user=ines; \
+            complete m user=fin; complete m user=sam",
+        ),
+    ];
+    for (process, commands) in cases {
+        let mut family = Family::of(&format!("start s -> m\n{process}\n{PAY}"), IDLE);
+        family.caller(&format!("start by=ines {commands}"));
+        assert_eq!(family.state(), "pay", "{commands}");
+    }
+}
+
+#[test]
+fn the_timer_of_a_call_pays_once_the_reject_in_it_is_answered() {
+    let process = "start s -> c\nCALL\nflow c -> pay\nboundary t on=c duration=PT1H -> pay";
+    let called = format!("start s -> m\nuser m who=max {GUARD} -> f\nuser f who=fin -> e\nend e");
+    let mut family = started(process, &called);
+    family.child("complete m user=max decision=reject");
+    family.caller("complete s user=ines");
+    family.child("complete m user=max");
+    family.caller(LATER);
+    assert_eq!(family.state(), "pay");
+}

@@ -61,7 +61,7 @@ fn event_that_escalates(ctx: &Ctx<'_>, task: Spot, to: &Visit) -> Option<Spot> {
 
 /// True for a task that has passed because it had nobody to ask but the initiator.
 fn has_found_nobody(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let runs = runs(ctx, visit);
+    let runs = way::runs_of(ctx.state(), visit);
     if !runs.is_empty() {
         return runs.iter().all(|it| has_found_nobody(ctx, it));
     }
@@ -127,7 +127,7 @@ fn is_passed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     if let Some(child) = visit.called.last() {
         return called::inside(ctx, *child, |it| has_only(it, is_passed)) == Some(true);
     }
-    let runs = runs(ctx, visit);
+    let runs = way::runs_of(ctx.state(), visit);
     if !runs.is_empty() {
         return visit.left > 0 && runs.iter().all(|it| is_passed(ctx, it));
     }
@@ -136,16 +136,6 @@ fn is_passed(ctx: &Ctx<'_>, visit: &Visit) -> bool {
         && (visit.left > 0 || visit.done.is_some() && source.extras().repeat.is_some())
         && visit.decided.is_empty()
         && (matches!(said::by_task(ctx, visit), None | Some(Said::Skipped)) || has_no_run())
-}
-
-/// The runs of a repeated task or call.
-fn runs<'c>(ctx: &'c Ctx<'_>, visit: &Visit) -> Vec<&'c Visit> {
-    let inside = ctx.state().visits_in(Vec::from_iter(visit.region)).into_iter().map(|it| it.1);
-    inside
-        .filter(|it| {
-            it.element == visit.element && ctx.element(it.element).extras().repeat.is_some()
-        })
-        .collect()
 }
 
 /// True if an instance has a task of such a kind, and all others have asked nobody or have only prepared it.
@@ -200,7 +190,7 @@ fn is_passed_by_deadline(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     if let Some(child) = visit.called.last() {
         return called::inside(ctx, *child, |it| has_only(it, is_passed_by_deadline)) == Some(true);
     }
-    let runs = runs(ctx, visit);
+    let runs = way::runs_of(ctx.state(), visit);
     if !runs.is_empty() {
         return runs.iter().any(|it| is_passed_by_deadline(ctx, it))
             && runs.iter().all(|it| is_passed_by_deadline(ctx, it) || is_passed(ctx, it));

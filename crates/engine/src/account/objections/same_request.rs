@@ -21,17 +21,30 @@ use crate::key::LocalId;
 /// Those who have refused. None if nothing is refused, and empty for a rejected call.
 type Refusers = Option<BTreeSet<String>>;
 
-/// True if the request is the one of a revision. What the people of a node change with their votes makes no new one
-/// for that node.
+/// True if the request is the one of a revision. If somebody has rejected it then, what their colleagues have changed
+/// with their votes makes no new one.
 pub(crate) fn is_same_request(
     ctx: &Ctx<'_>,
     branch: LocalId,
     node: ElementIndex,
     since: u64,
 ) -> bool {
+    let state = ctx.state();
+    let is_then = |reject: u64| {
+        let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
+        reject == since
+            || visits
+                .any(|it| it.gave == since && it.decided.iter().any(|it| it.revision == reject))
+    };
     let is_of_colleague = |it: &Changed| {
-        let vote = ctx.state().writer_of(&it.name).filter(|it| !it.person.is_empty());
-        !it.is_by_initiator && vote.and_then(|it| by_people::written_at(ctx, it)) == Some(node)
+        let Some(writer) = state.writer_of(&it.name).filter(|_| !it.is_by_initiator) else {
+            return false;
+        };
+        by_people::written_at(ctx, writer) == Some(node)
+            && state
+                .account()
+                .rejects_at(node)
+                .any(|it| is_then(it.at) && it.person != *writer.person)
     };
     answers(ctx, branch, node, since).iter().all(is_of_colleague)
 }
@@ -58,7 +71,7 @@ fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Ve
     };
     let mut found = rests::changed(ctx.state(), branch, since, 0);
     found.retain(|it| match is_guard {
-        true => could_answer(ctx, node, &it.name) || names_item(ctx, node, &it.name),
+        true => could_answer_guard(ctx, node, &it.name),
         false => !is_bookkeeping(ctx, branch, &it.name) && !is_note(it),
     });
     found
@@ -75,9 +88,10 @@ pub(crate) fn could_answer(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> boo
             || (is_figure && calls::is_named_in(ctx, name)))
 }
 
-/// True for a variable from which an activity around a node takes what that guards.
-fn names_item(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
-    ctx.model.around(node).skip(1).any(|it| locals::feeds_guard(ctx, it, name))
+/// The same, or if an activity around the node takes from the variable what that guards.
+fn could_answer_guard(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    could_answer(ctx, node, name)
+        || ctx.model.around(node).skip(1).any(|it| locals::feeds_guard(ctx, it, name))
 }
 
 /// True if nothing has changed since a revision but the bookkeeping of the file.
@@ -158,10 +172,9 @@ pub(crate) fn is_same_item(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, a
             .account()
             .rejects_at(node)
             .any(|it| it.at == at && it.is_for_items_of(state, branch))
-        && rests::changed(state, Instance::ROOT_BRANCH, at, 0).iter().all(|it| {
-            is_only_list(&it.name)
-                || !(could_answer(ctx, node, &it.name) || names_item(ctx, node, &it.name))
-        })
+        && rests::changed(state, Instance::ROOT_BRANCH, at, 0)
+            .iter()
+            .all(|it| is_only_list(&it.name) || !could_answer_guard(ctx, node, &it.name))
 }
 
 /// Those whose refusal lines have led back to a node, unless the initiator has brought another request.

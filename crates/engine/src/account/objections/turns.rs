@@ -3,7 +3,8 @@
 
 use bpmn::ElementIndex;
 
-use crate::account::{Point, can_reach};
+use crate::account::choices::is_asking;
+use crate::account::{Point, reach_until};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::instance::Visit;
@@ -14,9 +15,12 @@ pub(crate) fn has_turns(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let (model, skip) = (ctx.model, rules_of(ctx, node).auto_skip.as_ref());
     let may_differ =
         model.asks_at(node).any(|it| Some(it) != skip) || people::are_named_by_worker(model, node);
+    // A loop through another task is a rework.
+    let is_other_task = |it: Point| it.element() != node && is_asking(ctx.element(it.element()));
     may_differ
         && (model.around(node).any(|it| ctx.element(it).extras().repeat.is_some())
-            || can_reach(model.definition(), [Point::Out(node)], None).contains(&Point::In(node)))
+            || reach_until(model.definition(), [Point::Out(node)], is_other_task)
+                .contains(&Point::In(node)))
 }
 
 /// True if the decision of a visit answers what a person has said at its node before.

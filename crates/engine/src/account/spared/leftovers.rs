@@ -109,7 +109,7 @@ fn own(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
     found
 }
 
-/// A flag is no leftover if the present way to the node has set it, unless that way has read something from before.
+/// A flag is no leftover if the present way to the node has set it, unless that has followed from something older.
 fn without_fresh_flags(ctx: &Ctx<'_>, word: LastWord, mut values: Variables) -> Variables {
     if values.is_empty() {
         return values;
@@ -127,25 +127,27 @@ fn without_fresh_flags(ctx: &Ctx<'_>, word: LastWord, mut values: Variables) -> 
     let results =
         state.account().given().iter().map(|it| it.0).filter(|it| !by_people::have_set(ctx, it));
     let is_old = |name: &&Arc<str>| by_people::have_set(ctx, name) || !is_fresh(name);
-    let mut old = Vec::from_iter(results.chain(values.keys()).filter(is_old).map(|it| &**it));
+    let names = BTreeSet::from_iter(results.chain(values.keys()).cloned());
+    let mut old = BTreeSet::from_iter(names.iter().filter(is_old).map(|it| &**it));
     // The decisions of earlier rounds stand if a line has led back.
-    let has_old_decision =
-        visits.iter().any(|it| it.gave <= word.at && interrupted::has_refused(ctx, it));
-    old.extend(has_old_decision.then_some(DECISIONS));
-    let first_vote = present
-        .iter()
-        .find(|it| it.gave > word.at && it.done.is_some())
-        .map_or(u64::MAX, |it| it.gave);
-    let looks_back = present.iter().filter(|it| it.gave > word.at).any(|it| {
-        let mut names = old
-            .iter()
-            .copied()
-            .chain((has_old_decision && it.gave <= first_vote).then_some(DECISION));
-        names.any(|name| ctx.model.choosing_by(name).contains(&it.element))
-    });
-    if !looks_back {
-        values.retain(|name, _| is_old(&name));
+    if visits.iter().any(|it| it.gave <= word.at && interrupted::has_refused(ctx, it)) {
+        old.extend([DECISION, DECISIONS]);
     }
+    // The choices that have read something old, until their lines have met again.
+    let mut choices = Vec::new();
+    for visit in present.iter().filter(|it| it.gave > word.at) {
+        let at = visit.element;
+        choices.retain(|it| way::can_approve(ctx.model.definition(), Point::Out(*it), Some(at)));
+        let looks_back = old.iter().any(|it| ctx.model.choosing_by(it).contains(&at));
+        if looks_back || !choices.is_empty() {
+            old.extend(names.iter().map(|it| &**it).filter(|it| has_given(ctx, visit, it)));
+        }
+        choices.extend((looks_back && visit.decision.is_some()).then_some(at));
+        if visit.done.is_some() {
+            old.remove(DECISION);
+        }
+    }
+    values.retain(|name, _| old.contains(&**name));
     values
 }
 
@@ -171,7 +173,8 @@ fn has_given(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
         || (!visit.called.is_empty() && OUTCOME_VARIABLES.contains(&name))
 }
 
-/// True if a person or a step has given a count or sum a new first value since a word.
+/// True if a step or a person has given a count or sum a new first value since a word. After a refusal, a person can only
+/// if its node guards that.
 fn has_begun_anew(ctx: &Ctx<'_>, word: LastWord, present: &[&Visit], name: &str) -> bool {
     let resets = |it: &&Visit| {
         it.gave > word.at
@@ -179,7 +182,9 @@ fn has_begun_anew(ctx: &Ctx<'_>, word: LastWord, present: &[&Visit], name: &str)
             && ctx.model.building_on(name).iter().all(|step| step.0 != it.element)
     };
     let mut changes = ctx.state().account().changes_since(word.at).filter(|it| it.is_by_person());
-    present.iter().any(resets) || changes.any(|it| it.before.iter().any(|it| &*it.0 == name))
+    let may_answer = !word.is_refusal || choices::concerns(ctx, word.node, name, false);
+    present.iter().any(resets)
+        || may_answer && changes.any(|it| it.before.iter().any(|it| &*it.0 == name))
 }
 
 /// Those that a call hands in, also from further up.
