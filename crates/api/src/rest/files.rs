@@ -172,7 +172,8 @@ async fn parts(request: Request, bytes_max: usize) -> Result<Vec<v1::Resource>, 
 pub(super) fn describe(description: &mut serde_json::Value) {
     let text = json!({ "schema": { "type": "string" } });
     let files = json!({ "type": "array", "items": { "type": "string", "format": "binary" } });
-    let form = json!({ "title": "DeployParts", "type": "object", "properties": { "files": files } });
+    let form =
+        json!({ "title": "DeployParts", "type": "object", "properties": { "files": files } });
     let resource = json!({ "name": "resource", "in": "query", "schema": { "type": "string" },
         "description": "Name of the file, if the body is the file itself" });
     let deploy = &mut description["paths"]["/v1/definitions"]["post"];
