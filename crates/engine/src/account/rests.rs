@@ -98,7 +98,7 @@ pub(crate) fn of_choice(
 ) -> Vec<Arc<str>> {
     // A variable that holds the people themselves may name those of the next stage by now.
     let is_threshold = |name: &str| {
-        ctx.model.asks_at(node).all(|it| !ctx.model.is_only(it, name))
+        !ctx.model.holds_people(node, name)
             && choices::asks_before_payment(ctx, node)
             && choices::is_guarded_here_or_above(ctx, name)
     };

@@ -339,6 +339,8 @@ pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
         let mut differing = now.iter().filter(|it| then.get(it.0) != Some(it.1));
         !differing.any(|it| {
             objections::could_answer(ctx, node, it.0)
+                && !same_node(ctx, node, there)
+                    .is_some_and(|own| objections::came_with_reject(there.state(), own, it.0))
                 && !OUTCOME_VARIABLES.contains(&&**it.0)
                 && **it.0 != *DECISION
         })

@@ -116,6 +116,16 @@ pub(super) fn asked_at(element: &Element) -> Vec<&Expression> {
     found.expressions
 }
 
+/// Those of them that name a department, a role, a post or a person whose leaders take part.
+pub(super) fn looked_up_at(element: &Element) -> Vec<&Expression> {
+    let mut found = Found::default();
+    if let ElementKind::UserTask(task) = &element.kind {
+        let all = task.rules().participants.iter().map(|it| &it.who);
+        all.filter(|it| !matches!(it, Who::Users(_) | Who::Groups(_))).for_each(|it| found.who(it));
+    }
+    found.expressions
+}
+
 /// The expressions of an element that may change what it does, and whose effect the account can't compute
 /// again. These are all that are not known to be followed, or to be for display and delivery alone.
 pub(super) fn steering(element: &Element) -> Vec<&Expression> {

@@ -157,3 +157,59 @@ fn the_timer_of_a_call_pays_once_the_reject_in_it_is_answered() {
     family.caller(LATER);
     assert_eq!(family.state(), "pay");
 }
+
+#[test]
+fn only_a_real_change_lifts_a_veto() {
+    let back = "x\nxor x -> t [= decision = \"reject\"], pay default\nuser s2 who=ines -> m";
+    let counted = format!("{back}\neval t do==n+1 result=n -> y\nxor y -> e [= n > 3], s2 default");
+    let mailed = format!("{back}\njob t -> s2");
+    let returned = "+onReject=initiator -> pay";
+    for (rules, with, then, wanted) in [
+        (returned.to_owned(), "$note=never", "complete s user=ines", "m"),
+        (returned.to_owned(), "$note=never", "complete s user=ines $note=why", "pay"),
+        (format!("+guarded=amount {returned}"), "$amount=5", "complete s user=ines", "m"),
+        (format!("+guarded=* {returned}"), "", "complete s user=ines $files=[]", "m"),
+        (format!("+guarded=* {returned}"), "", "complete s user=ines $files=[1]", "pay"),
+        (format!("+guarded=* -> {counted}"), "", "complete s2 user=ines", "m"),
+        (format!("-> {mailed}"), "", "complete-job t $mail=1; complete s2 user=ines", "m"),
+    ] {
+        let process = format!("start s -> m\nuser m who=fin,val +veto=val {rules}\n{PAY}");
+        let mut family = Family::of(&process, IDLE);
+        family.caller(&format!(
+            "start by=ines $amount=100 $n=0; complete m user=val decision=reject {with}; {then}; complete m user=fin"
+        ));
+        assert_eq!(family.state(), wanted, "{rules} {with} {then}");
+    }
+}
+
+#[test]
+fn the_head_of_a_new_department_is_asked_if_that_is_guarded() {
+    let process = format!(
+        "start s -> m\nuser m who.leadersOf==dept +guarded=amount -> f\nuser f who=fin +guarded=dept -> pay\n{PAY}"
+    );
+    let mut family = Family::of(&process, IDLE);
+    family.caller("person ines; person ann; person bob; person fin");
+    family.caller(
+        "department x leader=ann; department y leader=bob; start by=ines $amount=100 $dept=x",
+    );
+    family.caller("complete m user=ann; complete f user=fin $dept=y; complete m user=bob");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn the_word_of_a_deadline_brings_no_second_payment() {
+    for (lines, wanted) in [
+        ("pay [= decision = \"late\"], e default", STOP),
+        ("d [= decision = \"late\"], pay default\nuser d who=dan -> pay", "pay"),
+    ] {
+        let process = format!(
+            "start s -> first\njob first pays=true -> c\nuser c who=acct deadline=PT1H/line/late -> x\nxor x -> {lines}"
+        );
+        let mut family = started(&process, IDLE);
+        family.caller(&format!("complete-job first; {LATER}"));
+        if family.state() == "d" {
+            family.caller("complete d user=dan");
+        }
+        assert!(family.state().starts_with(wanted), "{lines}: {}", family.state());
+    }
+}

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, FlowIndex};
 use expr::Value;
 
+use crate::account::objections::came_with_reject;
 use crate::account::{by_people, calls, choices, rests, way, weight};
-use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -73,18 +73,10 @@ pub(super) fn reasons_since(
     let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, since, 0).into_iter();
     let changed = changed.map(|it| (author(ctx, &it.name), it.name));
     let mut found = reasons(ctx, (node, guards), changed.collect(), firm_changes(ctx, since));
-    let refused = Vec::from_iter(found.keys().filter(|it| came_with_refusal(ctx, node, it)));
+    let refused = Vec::from_iter(found.keys().filter(|it| came_with_reject(ctx.state(), node, it)));
     let refused = BTreeSet::from_iter(refused.into_iter().flat_map(|it| ctx.model.made_of(it)));
     found.retain(|name, _| !refused.contains(&**name));
     found
-}
-
-/// True if a refusal at a node has brought the present value of a variable, and the flow has gone back.
-/// It is the very value that was refused.
-fn came_with_refusal(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
-    let vote = ctx.state().writer_of(name).map(|it| it.vote);
-    let mut own = ctx.state().decisions().iter().filter(|it| Some(it.revision) == vote);
-    own.any(|it| it.element == node && refuses(it) && !is_retracted(it))
 }
 
 /// The `firm` changes that can end the refusal of a node: what it guards, and what the initiator has changed. If it guards

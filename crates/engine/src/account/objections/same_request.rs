@@ -14,6 +14,7 @@ use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
+use crate::data::fields::types::is_empty;
 use crate::event::UndoneBy;
 use crate::instance::{Instance, OUTCOME_VARIABLES, Transition, Visit};
 use crate::key::LocalId;
@@ -59,22 +60,39 @@ pub(crate) fn has_same_values(
     answers(ctx, branch, node, since).is_empty()
 }
 
-/// The changes that could. Only what its node guards can, if that guards anything. If only others guard, the unguarded
-/// note of a clerk can't.
+/// The changes that could. Only what its node guards can, if that guards anything. What came with a reject can't, nor can
+/// a field that is still empty, the bookkeeping of the file, an answer that nothing reads or, if only others guard, the
+/// unguarded note of a clerk.
 fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Vec<Changed> {
     let is_guard = choices::is_guard(ctx, node);
     let is_note = |it: &Changed| {
-        !it.is_by_initiator
-            && by_people::have_set(ctx, &it.name)
-            && calls::has_guards(ctx)
-            && !choices::is_guarded(ctx, &it.name)
+        let is_unread = || match by_people::have_set(ctx, &it.name) {
+            true => calls::has_guards(ctx),
+            false => !calls::is_named_in(ctx, &it.name),
+        };
+        !it.is_by_initiator && is_unread() && !choices::is_guarded(ctx, &it.name)
+    };
+    let is_still_empty = |it: &Changed| {
+        it.old().is_none_or(is_empty) && ctx.state().variable(branch, &it.name).is_none_or(is_empty)
     };
     let mut found = rests::changed(ctx.state(), branch, since, 0);
+    found.retain(|it| !came_with_reject(ctx.state(), node, &it.name) && !is_still_empty(it));
     found.retain(|it| match is_guard {
-        true => could_answer_guard(ctx, node, &it.name),
+        true => {
+            could_answer_guard(ctx, node, &it.name)
+                && (calls::is_guarded_by_name(ctx, &it.name)
+                    || !is_bookkeeping(ctx, branch, &it.name))
+        }
         false => !is_bookkeeping(ctx, branch, &it.name) && !is_note(it),
     });
     found
+}
+
+/// True if a reject at a node has brought the present value of a variable. It is the very value that was refused.
+pub(crate) fn came_with_reject(state: &Instance, node: ElementIndex, name: &str) -> bool {
+    state
+        .writer_of(name)
+        .is_some_and(|vote| state.account().rejects_at(node).any(|it| it.at == vote.vote))
 }
 
 /// True if a change of a variable could answer the refusal of a guard. `*` covers notes too, so of what others than the

@@ -12,7 +12,7 @@ use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::event::GuardedKept;
+use crate::event::{Automatic, GuardedKept};
 use crate::instance::{Activity, ActivityState, DECISION, Instance, Place, Visit, kept};
 use crate::key::LocalId;
 
@@ -317,7 +317,34 @@ fn timeout_before(ctx: &Ctx<'_>, branch: LocalId, way: &[Spot]) -> Option<u64> {
             false => may_leave_out(wait),
         }
     };
-    visits().filter(is_needed).map(|it| it.gave).max()
+    let is_late = |it: &&Visit| has_deadline_led_to(ctx, (branch, step), it, way);
+    visits().filter(|it| is_needed(it) || is_late(it)).map(|it| it.gave).max()
+}
+
+/// True if the next lines have led the word of a deadline to a step to which an approval would not have come, and nobody
+/// has decided since.
+fn has_deadline_led_to(
+    ctx: &Ctx<'_>,
+    (branch, step): (LocalId, ElementIndex),
+    task: &Visit,
+    way: &[Spot],
+) -> bool {
+    if !task.done.iter().any(|it| it.automatic == Some(Automatic::Deadline)) {
+        return false;
+    }
+    let later = Vec::from_iter(
+        way.iter().map(|it| it.visit(ctx.state())).filter(|it| it.gave >= task.gave),
+    );
+    let lines = later.iter().filter(|it| it.decision.is_some()).min_by_key(|it| it.gave);
+    let Some((lines, choice)) = lines.and_then(|it| Some((it, it.decision.as_ref()?))) else {
+        return false;
+    };
+    let mut approved = choice.inputs.clone();
+    approved.insert(DECISION.into(), crate::APPROVE.into());
+    let others = choices::would_take(ctx, branch, lines, Some(&approved));
+    !others.is_empty()
+        && !way::leads_to(ctx.model.definition(), &others, step)
+        && later.iter().all(|it| it.gave == task.gave || it.decided.is_empty())
 }
 
 /// True if a visit has taken its default line while a variable that its lines read had no value, and they read no decision.
