@@ -96,9 +96,14 @@ pub(crate) fn of_choice(
     since: u64,
     was_skipped: bool,
 ) -> Vec<Arc<str>> {
+    let is_key = |name: &str| {
+        ctx.model.looks_up_by(node, name)
+            && calls::is_guarded_by_name(ctx, name)
+            && super::by_people::have_set(ctx, name)
+    };
     // A variable that holds the people themselves may name those of the next stage by now.
     let is_threshold = |name: &str| {
-        !ctx.model.holds_people(node, name)
+        (ctx.model.asks_at(node).all(|it| !ctx.model.is_only(it, name)) || is_key(name))
             && choices::asks_before_payment(ctx, node)
             && choices::is_guarded_here_or_above(ctx, name)
     };

@@ -3,10 +3,12 @@
 mod same_item;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::{ElementIndex, Resubmit};
+use expr::Value;
 
-use crate::account::{called, choices, objections};
+use crate::account::{called, choices, objections, rests};
 use crate::back;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
@@ -336,11 +338,19 @@ pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
     }
     let is_same = |there: &Ctx<'_>| {
         let [then, now] = [there, ctx].map(|it| it.state().variables());
+        // A value that came with a reject has stayed in that instance.
+        let is_as_rejected = |(name, now): (&Arc<str>, &Value)| {
+            let state = there.state();
+            let before =
+                || rests::changed(state, Instance::ROOT_BRANCH, state.changed_at(name) - 1, 0);
+            same_node(ctx, node, there)
+                .is_some_and(|it| objections::came_with_reject(state, it, name))
+                && before().iter().any(|it| it.name == *name && it.was(now))
+        };
         let mut differing = now.iter().filter(|it| then.get(it.0) != Some(it.1));
         !differing.any(|it| {
             objections::could_answer(ctx, node, it.0)
-                && !same_node(ctx, node, there)
-                    .is_some_and(|own| objections::came_with_reject(there.state(), own, it.0))
+                && !is_as_rejected(it)
                 && !OUTCOME_VARIABLES.contains(&&**it.0)
                 && **it.0 != *DECISION
         })

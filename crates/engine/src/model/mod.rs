@@ -411,11 +411,11 @@ impl Model {
         sources::asked_at(self.definition.element(element)).into_iter()
     }
 
-    /// True if an element takes its people from a variable as they are, and does not look them up in the directory by it.
-    pub(crate) fn holds_people(&self, element: ElementIndex, name: &str) -> bool {
-        let keys = sources::looked_up_at(self.definition.element(element));
-        self.asks_at(element)
-            .any(|it| self.is_only(it, name) && !keys.iter().any(|key| std::ptr::eq(*key, it)))
+    /// True if an element looks its people up in the directory by a variable.
+    pub(crate) fn looks_up_by(&self, element: ElementIndex, name: &str) -> bool {
+        sources::looked_up_at(self.definition.element(element))
+            .iter()
+            .any(|it| self.is_only(it, name))
     }
 
     /// An element, and the sub-processes around it from the inside out.

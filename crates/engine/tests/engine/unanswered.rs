@@ -183,6 +183,33 @@ fn only_a_real_change_lifts_a_veto() {
 }
 
 #[test]
+fn a_counter_offer_and_a_correction_by_a_worker_are_new_values() {
+    let limited = format!(
+        "start s -> g\nxor g -> m [= amount > 60], pay default\nuser m who=max {GUARD} -> pay"
+    );
+    let accepted = "complete m user=max decision=reject $amount=50; complete s user=ines";
+    assert_eq!(state_after(&limited, accepted), "pay");
+
+    let corrected = "start s -> m\nuser m who=max deadline=PT1H/pass -> x
+        xor x -> w [= decision = \"reject\"], pay default\njob w -> m";
+    let commands =
+        format!("complete m user=max decision=reject; complete-job w $amount=50; {LATER}");
+    assert_eq!(state_after(corrected, &commands), "pay");
+}
+
+#[test]
+fn a_value_that_came_with_a_reject_in_a_call_hides_no_change_and_makes_none() {
+    let called = format!("start s -> m\nuser m who=fin,val +veto=val {GUARD} -> e\nend e");
+    for (change, wanted) in [("", "c"), ("$amount=50", "c"), ("$amount=20", "pay")] {
+        let mut family = started("start s -> c\nCALL\nflow c -> pay", &called);
+        family.child("complete m user=val decision=reject $amount=50");
+        family.caller(&format!("complete s user=ines {change}"));
+        family.child("complete m user=fin");
+        assert_eq!(family.state(), wanted, "{change}");
+    }
+}
+
+#[test]
 fn the_head_of_a_new_department_is_asked_if_that_is_guarded() {
     let process = format!(
         "start s -> m\nuser m who.leadersOf==dept +guarded=amount -> f\nuser f who=fin +guarded=dept -> pay\n{PAY}"

@@ -22,8 +22,8 @@ use crate::key::LocalId;
 /// Those who have refused. None if nothing is refused, and empty for a rejected call.
 type Refusers = Option<BTreeSet<String>>;
 
-/// True if the request is the one of a revision. If somebody has rejected it then, what their colleagues have changed
-/// with their votes makes no new one.
+/// True if the request is the one of a revision. What came with a reject makes no new one, nor what the colleagues of
+/// somebody who rejected then have changed with their votes.
 pub(crate) fn is_same_request(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -47,7 +47,9 @@ pub(crate) fn is_same_request(
                 .rejects_at(node)
                 .any(|it| is_then(it.at) && it.person != *writer.person)
     };
-    answers(ctx, branch, node, since).iter().all(is_of_colleague)
+    answers(ctx, branch, node, since)
+        .iter()
+        .all(|it| came_with_reject(state, node, &it.name) || is_of_colleague(it))
 }
 
 /// True if nobody has changed anything since a revision that could answer a refusal.
@@ -60,15 +62,14 @@ pub(crate) fn has_same_values(
     answers(ctx, branch, node, since).is_empty()
 }
 
-/// The changes that could. Only what its node guards can, if that guards anything. What came with a reject can't, nor can
-/// a field that is still empty, the bookkeeping of the file, an answer that nothing reads or, if only others guard, the
-/// unguarded note of a clerk.
+/// The changes that could. Only what its node guards can, if that guards anything. A field that is still empty can't, nor
+/// can the bookkeeping of the file, a new answer that nothing reads or, if only others guard, the unguarded note of a clerk.
 fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Vec<Changed> {
     let is_guard = choices::is_guard(ctx, node);
     let is_note = |it: &Changed| {
         let is_unread = || match by_people::have_set(ctx, &it.name) {
             true => calls::has_guards(ctx),
-            false => !calls::is_named_in(ctx, &it.name),
+            false => !it.was_set() && !calls::is_named_in(ctx, &it.name),
         };
         !it.is_by_initiator && is_unread() && !choices::is_guarded(ctx, &it.name)
     };
@@ -76,7 +77,7 @@ fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Ve
         it.old().is_none_or(is_empty) && ctx.state().variable(branch, &it.name).is_none_or(is_empty)
     };
     let mut found = rests::changed(ctx.state(), branch, since, 0);
-    found.retain(|it| !came_with_reject(ctx.state(), node, &it.name) && !is_still_empty(it));
+    found.retain(|it| !is_still_empty(it));
     found.retain(|it| match is_guard {
         true => {
             could_answer_guard(ctx, node, &it.name)

@@ -12,7 +12,7 @@ use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::event::{Automatic, GuardedKept};
+use crate::event::{Automatic, Done, GuardedKept};
 use crate::instance::{Activity, ActivityState, DECISION, Instance, Place, Visit, kept};
 use crate::key::LocalId;
 
@@ -329,7 +329,11 @@ fn has_deadline_led_to(
     task: &Visit,
     way: &[Spot],
 ) -> bool {
-    if !task.done.iter().any(|it| it.automatic == Some(Automatic::Deadline)) {
+    let is_late = |it: &Done| {
+        it.automatic == Some(Automatic::Deadline)
+            && !it.decision.as_deref().is_none_or(crate::is_yes)
+    };
+    if !task.done.as_deref().is_some_and(is_late) {
         return false;
     }
     let later = Vec::from_iter(
