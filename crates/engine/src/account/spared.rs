@@ -179,7 +179,7 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
             .or_insert_with(|| leftovers::without(ctx, word, spot.branch, &visits));
         rounds.iter().find_map(|then| turned_by(ctx, word.node, *spot, then))
     })?;
-    Some(format!("only {} has left it out since", names.join(", ")))
+    Some(format!("only the value of {} has left it out since", names.join(", ")))
 }
 
 /// True if the flow has come from a choice to a payment, or else to the first work or end behind the node, and no

@@ -269,7 +269,7 @@ fn a_flag_spares_no_task_that_has_not_approved_however_the_flow_went_back() {
             flagged(&format!("flow t -> a\nuser a {rules} +onReject=initiator -> pay"), IDLE);
         family.caller(&format!("{commands}; complete k user=kim"));
         assert!(
-            family.state().contains("only seen has left it out"),
+            family.state().contains("only the value of seen has left it out"),
             "{commands}: {}",
             family.state()
         );
@@ -285,7 +285,11 @@ fn nor_a_call_that_has_sent_the_request_back() {
         let mut family = flagged("flow t -> c\nCALL\nflow c -> pay", called);
         family.child(command);
         family.caller("complete s user=ines; complete k user=kim");
-        assert!(family.state().contains("only seen has left it out"), "{}", family.state());
+        assert!(
+            family.state().contains("only the value of seen has left it out"),
+            "{}",
+            family.state()
+        );
     }
 }
 
