@@ -300,7 +300,10 @@ fn unfinished(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
 fn unfinished_runs(ctx: &Ctx<'_>, visit: &Visit) -> Option<(Vec<String>, u64)> {
     let state = ctx.state();
     let is_newer = |it: &Visit| it.element == visit.element && it.gave > visit.left;
-    if visit.left == 0 || state.visits_that_stand().iter().any(|it| is_newer(it.1)) {
+    if visit.region.is_none()
+        || visit.left == 0
+        || state.visits_that_stand().iter().any(|it| is_newer(it.1))
+    {
         return None;
     }
     let runs = way::runs_of(state, visit).into_iter();

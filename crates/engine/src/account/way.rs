@@ -132,8 +132,10 @@ pub(super) fn runs_around(
 
 /// The runs of a repeated activity.
 pub(super) fn runs_of<'s>(state: &'s Instance, visit: &Visit) -> Vec<&'s Visit> {
-    let region = visit.region.filter(|it| state.has_runs_of(*it, visit.element));
-    let inside = state.visits_in(Vec::from_iter(region)).into_iter().map(|it| it.1);
+    let Some(region) = visit.region.filter(|it| state.has_runs_of(*it, visit.element)) else {
+        return Vec::new();
+    };
+    let inside = state.visits_in(vec![region]).into_iter().map(|it| it.1);
     inside.filter(|it| it.element == visit.element).collect()
 }
 
