@@ -8,6 +8,13 @@ import { cluster, end } from './world.js';
 const feishu = await new Feishu().listen();
 after(() => (feishu.close(), end()));
 
+/** All pages: the faster the disk, the more people are added during a sync. */
+async function peopleOf(server, from = '') {
+  const { people, next_cursor } = await server.get(`/v1/directory?page_size=100${from}`);
+  if (!next_cursor) return people;
+  return [...people, ...(await peopleOf(server, `&cursor=${encodeURIComponent(next_cursor)}`))];
+}
+
 test('a sync undoes nothing that is changed while it runs', async () => {
   const settings = ['outbound.allow_networks = ["127.0.0.1/32"]', `apps.feishu.url = "${feishu.url}"`];
   const [server] = await cluster(1, { settings, partitions: 1 });
@@ -26,7 +33,7 @@ test('a sync undoes nothing that is changed while it runs', async () => {
       await server.post('/v1/directory', { people: [{ id: 'tom', title: `${++count}` }, { id: `new-${count}` }] });
     } while (!isOver);
     await syncing;
-    const { people } = await server.get('/v1/directory?page_size=1000');
+    const people = await peopleOf(server);
     assert.equal(people.find(it => it.id === 'tom').title, `${count}`);
     assert.equal(people.filter(it => it.id.startsWith('new-')).length, count);
   }

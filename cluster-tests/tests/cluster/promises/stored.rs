@@ -183,7 +183,7 @@ fn go_on(node: &Node, answers: &Answers) -> BTreeMap<String, Value> {
     before
 }
 
-/// Does what the instances wait for, until nothing is left but what `may_stay`.
+/// Does what the instances wait for, until nothing is left but what `may_stay`. They need no business key.
 pub(super) fn drive(node: &Node, may_stay: fn(&Value) -> bool) {
     until("the instances have ended", || {
         let mut left = Vec::new();
@@ -194,7 +194,7 @@ pub(super) fn drive(node: &Node, may_stay: fn(&Value) -> bool) {
             let nodes = list(&standing["current_nodes"]);
             if nodes.is_empty() || !nodes.iter().all(may_stay) {
                 let refusal = advance(node, standing).err().unwrap_or_default();
-                left.push(format!("{} waits at {} {refusal}", name(standing), json!(nodes)));
+                left.push(format!("{standing} still waits {refusal}"));
             }
         }
         if left.is_empty() { Ok(()) } else { Err(left.join("\n")) }
