@@ -4,6 +4,7 @@
 mod refunds;
 mod released;
 pub(crate) mod rounds;
+mod timeouts;
 
 use std::collections::BTreeSet;
 

@@ -89,3 +89,14 @@ pub(crate) fn triggers(kind: &ElementKind) -> &[Trigger] {
         _ => &[],
     }
 }
+
+/// True for an event that ends its activity or scope.
+pub(crate) fn is_interrupting(kind: &ElementKind) -> bool {
+    match kind {
+        ElementKind::BoundaryEvent { interrupting, catch, .. } => {
+            *interrupting && !catch.triggers.contains(&Trigger::Compensation)
+        }
+        ElementKind::StartEvent(start) => start.interrupting,
+        _ => true,
+    }
+}

@@ -9,7 +9,7 @@ use super::moves::inner_throws;
 use super::{ImportNote, PAST_DIFFERS};
 use crate::ctx::{Ctx, Move};
 use crate::element::{boundary_event, call_activity, event_sub_process, repetition, throw_event};
-use crate::flow::signal::triggers;
+use crate::flow::signal::{is_interrupting, triggers};
 use crate::flow::{catch, region};
 use crate::{
     ActivityState, Commented, GatePassed, Incident, IncidentCode, Instance, JobActivated,
@@ -354,17 +354,6 @@ impl Replay<'_> {
             let (by, text) = (next.by.clone().unwrap_or_default(), next.text.clone());
             ctx.emit(Commented { by, item, text, attachments: Vec::new(), at: next.at.0 });
         }
-    }
-}
-
-/// True for an event that ends its activity or scope.
-pub(super) fn is_interrupting(kind: &ElementKind) -> bool {
-    match kind {
-        ElementKind::BoundaryEvent { interrupting, catch, .. } => {
-            *interrupting && !catch.triggers.contains(&Trigger::Compensation)
-        }
-        ElementKind::StartEvent(start) => start.interrupting,
-        _ => true,
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use bpmn::{Timer, Trigger};
 
 use super::family::Replay;
-use super::happenings::{is_interrupting, needs_all};
+use super::happenings::needs_all;
 use super::present::shortened;
 use super::{
     INCIDENT_DIFFERS, ImportNote, LineEventKind, LineStep, LineTimer, PRESENT_DIFFERS, WAIT_DIFFERS,
@@ -13,6 +13,7 @@ use super::{
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::continuation;
+use crate::flow::signal::is_interrupting;
 use crate::flow::{check_joins, region, signal};
 use crate::operation::{dispatch, job};
 use crate::{

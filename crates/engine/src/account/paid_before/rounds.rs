@@ -1,19 +1,19 @@
 //! A payment is made once. If lines, a loop or an event bring the flow again to a place on the way to a payment, the next
 //! one is a repeat. Only the file can say otherwise: `paysFor` names what is paid, and another value is another payment.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{ElementIndex, ElementKind, Trigger};
+use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
-use super::{children, paid_at, way_for};
-use crate::account::{Point, called, calls, can_approve, can_reach, choices, pays, way};
+use super::{children, paid_at, timeouts, way_for};
+use crate::account::{called, calls, choices, pays, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate::DECISIONS;
-use crate::event::{Automatic, Done, GuardedKept};
-use crate::instance::{Activity, ActivityState, DECISION, Instance, Place, Visit, kept};
+use crate::event::GuardedKept;
+use crate::instance::{Activity, ActivityState, Instance, Place, Visit, kept};
 use crate::key::LocalId;
 
 /// Marks the values of `paysFor` among those that a visit keeps. No variable begins so. A visit can't have a field for
@@ -37,7 +37,7 @@ struct Payment {
     is_behind_round: bool,
     /// True if it was made in a run beside that of the payment which is due.
     is_beside: bool,
-    /// True if an event of an activity around it, or a timeout behind it, has led to the payment which is due.
+    /// True if an event of an activity around it, or a timeout behind or beside it, has led to the payment which is due.
     is_before_event: bool,
     /// True if the way to the payment which is due has rounds too.
     is_before_round: bool,
@@ -108,22 +108,23 @@ fn variable_of(path: &str) -> &str {
 
 /// The nodes whose payments that of a branch would repeat, each with the revision from which a waiver counts.
 pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
-    fn of_callers(ctx: &Ctx<'_>, with_runs: bool) -> Vec<Payment> {
+    fn of_callers(ctx: &Ctx<'_>, branch: LocalId, with_runs: bool) -> Vec<Payment> {
         let read = |it: &Ctx<'_>, call: &Activity| {
-            Vec::from_iter(
-                before(it, Some(call.branch), with_runs)
-                    .into_iter()
-                    .chain(of_callers(it, with_runs)),
-            )
+            [before(it, Some(call.branch), with_runs), of_callers(it, call.branch, with_runs)]
+                .concat()
         };
-        calls::in_caller(ctx, read).unwrap_or_default()
+        let mut all = calls::in_caller(ctx, read).unwrap_or_default();
+        if !all.is_empty() && timeouts::newest(ctx, Some(branch)).is_some() {
+            all.iter_mut().for_each(|it| it.is_before_event = true);
+        }
+        all
     }
     let Some(here) = ctx.state().branch(branch).path.last() else { return Vec::new() };
     let with_runs = !ctx.element(here.element).extras().pays_for.is_empty();
     let own = before(ctx, Some(branch), with_runs);
     // A skip frees one payment, so it must be newer than the last.
     let since = own.iter().map(|it| it.gave).max().unwrap_or_default();
-    let all = Vec::from_iter(own.into_iter().chain(of_callers(ctx, with_runs)));
+    let all = Vec::from_iter(own.into_iter().chain(of_callers(ctx, branch, with_runs)));
     let repeated = all.iter().filter(|it| {
         may_be_repeated(ctx, here.element, it)
             && !has_other_item(ctx, (branch, here.element), it, &all)
@@ -242,11 +243,11 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
         element.extras().repeat.is_none() && repeated.contains(&site(ctx, *it)) && is_around()
     });
     let events = Vec::from_iter(own.iter().map(|it| it.visit(state).element));
-    let timed_out_at = to.and_then(|it| timeout_before(ctx, it, &own));
-    let is_own =
-        |it: &Spot| Some(it.branch) == to && it.index + 1 == state.branch(it.branch).path.len();
+    let timed_out_at = LazyCell::new(|| to.and_then(|it| timeouts::newest(ctx, Some(it))));
+    let last =
+        to.map(|branch| Spot { branch, index: state.branch(branch).path.len().saturating_sub(1) });
     let found = way.into_iter().flat_map(|spot| {
-        let made = if is_own(&spot) { of_ended_calls(ctx, spot) } else { made_at(ctx, spot) };
+        let made = if Some(spot) == last { of_ended_calls(ctx, spot) } else { made_at(ctx, spot) };
         let mut made =
             Vec::from_iter(made.into_iter().flat_map(|it| for_each_item(it, spot.visit(state))));
         for it in &mut made {
@@ -260,7 +261,8 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
             it.is_before_event =
                 events.iter().any(|it| happens_to(ctx, *it, spot.visit(state).element));
             it.gave = spot.visit(state).gave;
-            it.is_before_event |= timed_out_at > Some(it.gave);
+            it.is_before_event |= *timed_out_at >= Some(it.gave)
+                || last.is_some_and(|last| timeouts::has_deputy(ctx, spot, last));
         }
         made
     });
@@ -288,90 +290,6 @@ fn happens_to(ctx: &Ctx<'_>, event: ElementIndex, step: ElementIndex) -> bool {
                 && !is_around(event)
         }
     }
-}
-
-/// The revision of the last timeout on the way of a branch, if its step could have been left out without that. What did
-/// not come in time may be the confirmation of a payment. A reminder that leads back to the wait is no such timeout, nor is a
-/// deputy who has the choice that the wait would have brought, and makes it.
-fn timeout_before(ctx: &Ctx<'_>, branch: LocalId, way: &[Spot]) -> Option<u64> {
-    let (state, definition) = (ctx.state(), ctx.model.definition());
-    let step = state.branch(branch).path.last()?.element;
-    let visits = || way.iter().map(|it| it.visit(state));
-    let is_needed = |timer: &&Visit| {
-        let Some(wait) = waiting_for_timer(ctx, timer.element) else { return false };
-        let later = || {
-            visits().filter(|it| it.gave >= timer.gave && (it.left == 0 || it.left > timer.gave))
-        };
-        if later().any(|it| it.element == wait) {
-            return false;
-        }
-        let exits = ctx.element(wait).outgoing.iter().map(|it| definition.flow(*it).target);
-        let in_time = exits.filter(|it| *it != timer.element).map(Point::In);
-        let may_leave_out = |from| can_approve(definition, Point::Out(from), Some(step));
-        let is_deputy = |it| it != step && choices::asks_people(ctx, it) && may_leave_out(it);
-        let is_chosen = (choices::is_approver(ctx, wait)
-            || later().any(|it| is_deputy(it.element)))
-            && !later().any(|it| lacks_answer(ctx, it) && may_leave_out(it.element));
-        match is_chosen {
-            true => !can_reach(definition, in_time, None).contains(&Point::In(step)),
-            false => may_leave_out(wait),
-        }
-    };
-    let is_late = |it: &&Visit| has_deadline_led_to(ctx, (branch, step), it, way);
-    visits().filter(|it| is_needed(it) || is_late(it)).map(|it| it.gave).max()
-}
-
-/// True if the next lines have led the word of a deadline to a step to which an approval would not have come, and nobody
-/// has decided since.
-fn has_deadline_led_to(
-    ctx: &Ctx<'_>,
-    (branch, step): (LocalId, ElementIndex),
-    task: &Visit,
-    way: &[Spot],
-) -> bool {
-    let is_late = |it: &Done| {
-        it.automatic == Some(Automatic::Deadline)
-            && !it.decision.as_deref().is_none_or(crate::is_yes)
-    };
-    if !task.done.as_deref().is_some_and(is_late) {
-        return false;
-    }
-    let later = Vec::from_iter(
-        way.iter().map(|it| it.visit(ctx.state())).filter(|it| it.gave >= task.gave),
-    );
-    let lines = later.iter().filter(|it| it.decision.is_some()).min_by_key(|it| it.gave);
-    let Some((lines, choice)) = lines.and_then(|it| Some((it, it.decision.as_ref()?))) else {
-        return false;
-    };
-    let mut approved = choice.inputs.clone();
-    approved.insert(DECISION.into(), crate::APPROVE.into());
-    let others = choices::would_take(ctx, branch, lines, Some(&approved));
-    !others.is_empty()
-        && !way::leads_to(ctx.model.definition(), &others, step)
-        && later.iter().all(|it| it.gave == task.gave || it.decided.is_empty())
-}
-
-/// True if a visit has taken its default line while a variable that its lines read had no value, and they read no decision.
-fn lacks_answer(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let Some(choice) = &visit.decision else { return false };
-    let read = || choices::read_at(ctx, visit.element);
-    choice.flows.iter().all(|it| ctx.model.definition().flow(*it).condition.is_none())
-        && read().all(|it| ![DECISION, DECISIONS].contains(&&**it))
-        && read().any(|it| choice.inputs.get(it).is_none_or(|it| *it == Value::Null))
-}
-
-/// The activity or the event-based gateway whose wait a timer ends.
-fn waiting_for_timer(ctx: &Ctx<'_>, event: ElementIndex) -> Option<ElementIndex> {
-    let is_race =
-        |it: &ElementIndex| matches!(ctx.element(*it).kind, ElementKind::EventBasedGateway { .. });
-    let mut sources =
-        ctx.element(event).incoming.iter().map(|it| ctx.model.definition().flow(*it).source);
-    let (catch, wait) = match &ctx.element(event).kind {
-        ElementKind::BoundaryEvent { host, catch, .. } => (catch, *host),
-        ElementKind::CatchEvent(catch) => (catch, sources.find(is_race)?),
-        _ => return None,
-    };
-    catch.triggers.iter().any(|it| matches!(it, Trigger::Timer(_))).then_some(wait)
 }
 
 fn site(ctx: &Ctx<'_>, spot: Spot) -> Site {
