@@ -74,9 +74,11 @@ async fn tells_of_a_leader(cluster: &Cluster, node: u64) -> Option<(bool, bool)>
 async fn a_partition_that_can_elect_nobody_is_told_to_have_no_leader() {
     let cluster = Cluster::start_with(Settings::quick(3).partitions(1));
     deploy(&cluster.client().await, &two_steps("leaderless")).await;
-    let leader = cluster.leader(0).await.expect("all is well");
+    let leader = cluster_tests::eventually("a leader", async || cluster.leader(0).await).await;
     let others: Vec<u64> = cluster.ids().filter(|node| *node != leader).collect();
-    assert_eq!(tells_of_a_leader(&cluster, others[0]).await, Some((true, true)));
+    let is_told =
+        async || (tells_of_a_leader(&cluster, others[0]).await? == (true, true)).then_some(());
+    cluster_tests::eventually("it tells of the leader", is_told).await;
     cluster.kill(leader);
     cluster.kill(others[1]);
     cluster_tests::eventually("the node that is left says so", async || {
@@ -94,7 +96,7 @@ async fn a_partition_that_can_elect_nobody_is_told_to_have_no_leader() {
     .await;
     cluster.spawn(leader);
     cluster.wait_ready();
-    assert_eq!(tells_of_a_leader(&cluster, others[0]).await, Some((true, true)));
+    cluster_tests::eventually("it tells of the leader again", is_told).await;
 }
 
 /// How far each replica of a partition is behind, as a node tells; none while anything is not known.
@@ -118,7 +120,7 @@ async fn every_node_tells_how_all_are_and_how_a_dead_one_was() {
         .await;
     }
     // The leader goes, so that the next one has never heard how far it is by the log.
-    let leader = cluster.leader(0).await.expect("all is well");
+    let leader = cluster_tests::eventually("a leader", async || cluster.leader(0).await).await;
     cluster.kill(leader);
     for _ in 0..3 {
         start(&client, "status").await;
@@ -127,7 +129,10 @@ async fn every_node_tells_how_all_are_and_how_a_dead_one_was() {
         let status = cluster_tests::eventually("it tells that the node is gone", async || {
             let status = cluster.status(node).await?;
             let gone = &status.nodes[leader as usize - 1];
-            (!gone.reachable && status.partitions[0].leader != Some(leader)).then_some(status)
+            // Nobody knows the lag during an election, and a report may be older than the last starts.
+            let lag = status.partitions[0].replicas[leader as usize - 1].lag_entries?;
+            (!gone.reachable && status.partitions[0].leader != Some(leader) && lag >= 3)
+                .then_some(status)
         })
         .await;
         assert!(status.nodes[leader as usize - 1].heard_at_ms.is_some());

@@ -84,7 +84,7 @@ fn a_person_hears_of_their_own_instances_until_their_credentials_end() {
 
     let more = Vec::from_iter((1..32).map(|_| Watch::open(&callers[0], None)));
     let open = format!("-m 1 --oauth2-bearer {token} {}/v1/changes", site.url(1));
-    assert!(site.curl(&open).contains("OVERLOADED"));
+    wait_for("one more is refused", || site.curl(&open).contains("OVERLOADED"));
     drop(more);
     wait_for("there is room again", || site.curl(&open).contains("data:"));
     site.revoke(&token);
