@@ -2,7 +2,7 @@
 
 use bpmn::ElementIndex;
 
-use super::{called, calls};
+use super::{Point, called, calls, choices, straight_on};
 use crate::ctx::Ctx;
 use crate::instance::{Change, Doer, Writer};
 
@@ -26,10 +26,40 @@ pub(super) fn is_theirs(ctx: &Ctx<'_>, change: &Change, name: &str) -> bool {
 }
 
 /// The same for the change that has given a variable its present value.
-pub(super) fn have_set(ctx: &Ctx<'_>, name: &str) -> bool {
+pub(crate) fn have_set(ctx: &Ctx<'_>, name: &str) -> bool {
     let at = ctx.state().changed_at(name);
     let mut changes = ctx.state().account().changes_at(at.saturating_sub(1));
     changes.next().is_some_and(|it| it.0 == at && is_theirs(ctx, it.1, name))
+}
+
+/// True if a variable has changed since a refusal at a node, and only by approvers at that node or before it. The initiator
+/// and clerks correct a request, and so does whoever has got it back.
+pub(crate) fn are_only_approvers(
+    ctx: &Ctx<'_>,
+    (node, since): (ElementIndex, u64),
+    name: &str,
+) -> bool {
+    let state = ctx.state();
+    let next = state.decisions().iter().find(|it| it.revision > since && it.element != node);
+    let has_got_it_back = |it: &Writer| {
+        next.is_some_and(|next| next.revision == it.vote && state.decisions_gap() <= since)
+    };
+    let is_correction = |it: &Writer| {
+        let is_free = |at| {
+            (choices::is_asking(ctx.element(at)) && !choices::is_approver(ctx, at))
+                || has_got_it_back(it)
+                || straight_on(ctx.model.definition(), Point::Out(node)).contains(&Point::In(at))
+        };
+        it.is_submit
+            || state.initiator() == Some(&it.person)
+            || (it.person.is_empty() && called::was_entered_in(ctx, it.vote + 1, name))
+            || written_at(ctx, it).is_some_and(|at| at != node && is_free(at))
+    };
+    let changes = state.account().changes_since(since);
+    let mut changes = changes.filter(|it| it.before.iter().any(|it| &*it.0 == name)).peekable();
+    changes.peek().is_some()
+        && changes
+            .all(|it| is_theirs(ctx, it, name) && !it.writer.as_ref().is_some_and(is_correction))
 }
 
 /// The task whose vote has brought a change, or the call whose end has. None if the instance no longer knows.

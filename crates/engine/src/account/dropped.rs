@@ -183,8 +183,13 @@ fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
             .into_iter()
             .any(|it| stands_in(it) && (!is_paid || calls::has_payment_behind(ctx, it)))
     };
+    // What an approver has changed answers the refusal only if it leads past the node.
+    let is_no_counter_offer = || {
+        objections::is_same_request(ctx, root, node, refused_at)
+            && !is_turned_by(ctx, node, &firm_changes(ctx, refused_at))
+    };
     (if has_changed { is_guard && is_paid } else { is_guard || is_paid })
-        && objections::has_same_values(ctx, root, node, refused_at)
+        && (objections::has_same_values(ctx, root, node, refused_at) || is_no_counter_offer())
         && !has_other()
 }
 

@@ -10,7 +10,7 @@
 
 mod way;
 mod occurrences;
-mod by_people;
+pub(crate) mod by_people;
 pub(crate) mod words;
 pub(crate) mod refusals;
 pub(crate) mod combined;

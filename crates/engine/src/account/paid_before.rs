@@ -63,7 +63,7 @@ pub(super) fn before_payment(
     let reason = match list([dropped_with_calls(ctx), earlier.concat(), of_callers(ctx)].concat()) {
         Some(nodes) => {
             format!(
-                "{nodes} may have paid before the flow went back or broke it off, and nothing has undone that{hint}"
+                "{nodes} may have paid before the flow went back, was broken off or timed out, and nothing has undone that{hint}"
             )
         }
         None => {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, Resubmit};
 use expr::Value;
 
-use crate::account::{called, choices, objections, rests};
+use crate::account::{by_people, called, calls, choices, objections, rests};
 use crate::back;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
@@ -338,19 +338,30 @@ pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
     }
     let is_same = |there: &Ctx<'_>| {
         let [then, now] = [there, ctx].map(|it| it.state().variables());
-        // A value that came with a reject has stayed in that instance.
-        let is_as_rejected = |(name, now): (&Arc<str>, &Value)| {
-            let state = there.state();
-            let before =
-                || rests::changed(state, Instance::ROOT_BRANCH, state.changed_at(name) - 1, 0);
-            same_node(ctx, node, there)
-                .is_some_and(|it| objections::came_with_reject(state, it, name))
-                && before().iter().any(|it| it.name == *name && it.was(now))
+        let is_of_approvers = |(name, now): (&Arc<str>, &Value)| {
+            let is_theirs_in = |it: &Ctx<'_>| {
+                same_node(ctx, node, it)
+                    .is_some_and(|at| by_people::are_only_approvers(it, (at, 0), name))
+            };
+            let was_then = |it: &Ctx<'_>, value| {
+                let all = rests::changed(it.state(), Instance::ROOT_BRANCH, 0, 0);
+                all.iter().any(|it| it.name == *name && it.was(value))
+            };
+            let is_of_caller = |caller: &Ctx<'_>, _: &Activity| {
+                by_people::have_set(caller, name)
+                    && caller.state().variable(Instance::ROOT_BRANCH, name) == Some(now)
+            };
+            // What they have changed there may have stayed in that instance.
+            (is_theirs_in(there) && was_then(there, now))
+                || (is_theirs_in(ctx) && then.get(name).is_some_and(|it| was_then(ctx, it)))
+                || (calls::in_caller(ctx, is_of_caller) == Some(true)
+                    && Earlier::of(ctx)
+                        .is_some_and(|it| it.unchanged.contains(&there.state().key())))
         };
         let mut differing = now.iter().filter(|it| then.get(it.0) != Some(it.1));
         !differing.any(|it| {
             objections::could_answer(ctx, node, it.0)
-                && !is_as_rejected(it)
+                && !is_of_approvers(it)
                 && !OUTCOME_VARIABLES.contains(&&**it.0)
                 && **it.0 != *DECISION
         })

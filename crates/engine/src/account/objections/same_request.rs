@@ -22,34 +22,34 @@ use crate::key::LocalId;
 /// Those who have refused. None if nothing is refused, and empty for a rejected call.
 type Refusers = Option<BTreeSet<String>>;
 
-/// True if the request is the one of a revision. What came with a reject makes no new one, nor what the colleagues of
-/// somebody who rejected then have changed with their votes.
+/// True if the request is the one of a revision.
 pub(crate) fn is_same_request(
     ctx: &Ctx<'_>,
     branch: LocalId,
     node: ElementIndex,
     since: u64,
 ) -> bool {
-    let state = ctx.state();
-    let is_then = |reject: u64| {
-        let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
-        reject == since
-            || visits
-                .any(|it| it.gave == since && it.decided.iter().any(|it| it.revision == reject))
-    };
-    let is_of_colleague = |it: &Changed| {
-        let Some(writer) = state.writer_of(&it.name).filter(|_| !it.is_by_initiator) else {
-            return false;
+    new_values(ctx, branch, node, since).is_empty()
+}
+
+/// The changes since a revision that make a new request. What only approvers have changed does not, nor what the file
+/// has made of that: none of them speaks for somebody who has rejected.
+fn new_values(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Vec<Changed> {
+    let mut found = answers(ctx, branch, node, since);
+    if !found.is_empty() {
+        let (theirs, others): (Vec<_>, Vec<_>) = rests::changed(ctx.state(), branch, since, 0)
+            .into_iter()
+            .partition(|it| by_people::are_only_approvers(ctx, (node, since), &it.name));
+        let results = |all: &[Changed]| {
+            BTreeSet::from_iter(all.iter().flat_map(|it| ctx.model.made_of(&it.name)))
         };
-        by_people::written_at(ctx, writer) == Some(node)
-            && state
-                .account()
-                .rejects_at(node)
-                .any(|it| is_then(it.at) && it.person != *writer.person)
-    };
-    answers(ctx, branch, node, since)
-        .iter()
-        .all(|it| came_with_reject(state, node, &it.name) || is_of_colleague(it))
+        let theirs = results(&theirs);
+        let sources =
+            others.into_iter().filter(|it| it.is_by_initiator || !theirs.contains(&*it.name));
+        let new = results(&Vec::from_iter(sources));
+        found.retain(|it| new.contains(&*it.name));
+    }
+    found
 }
 
 /// True if nobody has changed anything since a revision that could answer a refusal.
@@ -191,9 +191,7 @@ pub(crate) fn is_same_item(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, a
             .account()
             .rejects_at(node)
             .any(|it| it.at == at && it.is_for_items_of(state, branch))
-        && rests::changed(state, Instance::ROOT_BRANCH, at, 0)
-            .iter()
-            .all(|it| is_only_list(&it.name) || !could_answer_guard(ctx, node, &it.name))
+        && new_values(ctx, Instance::ROOT_BRANCH, node, at).iter().all(|it| is_only_list(&it.name))
 }
 
 /// Those whose refusal lines have led back to a node, unless the initiator has brought another request.

@@ -4,7 +4,7 @@
 use bpmn::ElementIndex;
 
 use crate::account::choices::is_asking;
-use crate::account::{Point, reach_until};
+use crate::account::{Point, called, levels, reach_until};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::instance::Visit;
@@ -15,12 +15,29 @@ pub(crate) fn has_turns(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let (model, skip) = (ctx.model, rules_of(ctx, node).auto_skip.as_ref());
     let may_differ =
         model.asks_at(node).any(|it| Some(it) != skip) || people::are_named_by_worker(model, node);
-    // A loop through another task is a rework.
+    // A loop through another task is a rework, unless a count chooses its people.
     let is_other_task = |it: Point| it.element() != node && is_asking(ctx.element(it.element()));
     may_differ
         && (model.around(node).any(|it| ctx.element(it).extras().repeat.is_some())
             || reach_until(model.definition(), [Point::Out(node)], is_other_task)
-                .contains(&Point::In(node)))
+                .contains(&Point::In(node))
+            || is_counted(ctx, node))
+}
+
+/// True if a count or a shrinking list chooses the people of a task or call, here or in a caller.
+fn is_counted(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    // The call may be over.
+    let in_caller = |caller: &Ctx<'_>| {
+        super::calls(caller)
+            .iter()
+            .any(|it| it.child == ctx.state().key() && is_counted(caller, it.call))
+    };
+    let mut names = ctx.state().variables().into_keys();
+    names.any(|it| levels::chooses_people(ctx, node, &it) && ctx.model.grows(&it))
+        || ctx
+            .state()
+            .parent()
+            .is_some_and(|it| called::inside(ctx, it.instance, in_caller) == Some(true))
 }
 
 /// True if the decision of a visit answers what a person has said at its node before.
