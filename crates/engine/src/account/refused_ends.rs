@@ -205,6 +205,11 @@ pub(super) fn has_one_beside(ctx: &Ctx<'_>) -> bool {
     standing(ctx).iter().any(|it| !it.is_main)
 }
 
+/// True if one stands in the flow of a scope.
+pub(crate) fn has_one_in(ctx: &Ctx<'_>, scope: LocalId) -> bool {
+    standing(ctx).iter().any(|it| it.is_main && ctx.state().scope_of(it.spot.branch) == scope)
+}
+
 /// The last token has ended. Does the same instead of an approval.
 pub(crate) fn end_if_one_stands(ctx: &mut Ctx<'_>) -> bool {
     let first = standing(ctx).into_iter().find(|it| it.is_decisive);

@@ -6,12 +6,13 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
+use crate::account::refused_ends;
 use crate::back;
 use crate::ctx::Ctx;
 use crate::element::{complex_gateway, inclusive_gateway, parallel_gateway, waiting};
 use crate::event::IncidentCode;
 use crate::flow::join_passing::Passings;
-use crate::flow::{condition, join, reach};
+use crate::flow::{condition, join, reach, region};
 use crate::instance::{Instance, Measure, Place, Status};
 use crate::key::LocalId;
 
@@ -24,7 +25,24 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
         return true;
     }
     raise_all_stuck(ctx);
-    false
+    give_up_refused(ctx)
+}
+
+/// Ends a branch at a parallel join once a rejected end has taken another, and nobody works in their scope any more. Until
+/// then it waits, because a return may need it. True if it did.
+fn give_up_refused(ctx: &mut Ctx<'_>) -> bool {
+    let is_over = |&(element, scope): &(ElementIndex, LocalId)| {
+        matches!(ctx.element(element).kind, ElementKind::ParallelGateway)
+            && refused_ends::has_one_in(ctx, scope)
+            && working(ctx.state(), scope).into_iter().all(|it| !ctx.model.is_main(it))
+            && missing_flow(ctx, element, scope).is_some()
+    };
+    let Some((element, scope)) = waiting_joins(ctx.state()).into_iter().find(is_over) else {
+        return false;
+    };
+    let (branch, _) = join::waiting_at(ctx.state(), element, scope)[0];
+    region::take_in(ctx, branch, element);
+    true
 }
 
 /// True if a join went on.
@@ -71,33 +89,36 @@ fn waiting_joins(state: &Instance) -> BTreeSet<(ElementIndex, LocalId)> {
     joins
 }
 
-/// Raises an incident if a flow of the join has no waiting branch and none on its way. Resolves it
-/// if one is on its way again.
+/// Raises an incident if a flow of the join is missing, and no rejected end explains that. Resolves it otherwise.
 fn raise_if_stuck(ctx: &mut Ctx<'_>, element: ElementIndex, scope: LocalId) {
-    let state = ctx.state();
-    let waiting = join::waiting_at(state, element, scope);
-    let came: BTreeSet<FlowIndex> = waiting.iter().map(|(_, flow)| *flow).collect();
-    let gateway = ctx.element(element);
-    let definition = ctx.model.definition();
-    let can_come = reach::forward(definition, element, working(state, scope));
-    let cannot_come = |flow: &&FlowIndex| {
-        !came.contains(flow) && !can_come[definition.flow(**flow).source.0 as usize]
-    };
+    let waiting = join::waiting_at(ctx.state(), element, scope);
     let branches: Vec<LocalId> = waiting.iter().map(|(branch, _)| *branch).collect();
-    let fork = Passings::to(definition, element, scope).widest_fork(state, branches[0]);
-    // If branches were moved out of the fork, flows may stay empty.
-    let is_left = join::excused_at(ctx, fork, element) > 0;
-    let missing = gateway.incoming.iter().find(cannot_come).filter(|_| !is_left);
-    let trouble = missing.map(|flow| {
+    let missing = missing_flow(ctx, element, scope);
+    let trouble = missing.filter(|_| !refused_ends::has_one_in(ctx, scope)).map(|flow| {
         let message = format!(
             "the join {} waits for flow {}, which nothing can come by any more; mend the model, or \
              end the instance",
-            gateway.id,
-            ctx.model.definition().flow(*flow).id
+            ctx.element(element).id,
+            ctx.model.definition().flow(flow).id
         );
         (IncidentCode::StuckJoin, message)
     });
     join::tell(ctx, element, &branches, trouble);
+}
+
+/// A flow of a join that has no waiting branch and none on its way.
+fn missing_flow(ctx: &Ctx<'_>, element: ElementIndex, scope: LocalId) -> Option<FlowIndex> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let waiting = join::waiting_at(state, element, scope);
+    let came: BTreeSet<FlowIndex> = waiting.iter().map(|(_, flow)| *flow).collect();
+    let can_come = reach::forward(definition, element, working(state, scope));
+    let cannot_come = |flow: &FlowIndex| {
+        !came.contains(flow) && !can_come[definition.flow(*flow).source.0 as usize]
+    };
+    let fork = Passings::to(definition, element, scope).widest_fork(state, waiting[0].0);
+    // If branches were moved out of the fork, flows may stay empty.
+    let is_left = join::excused_at(ctx, fork, element) > 0;
+    ctx.element(element).incoming.iter().copied().find(cannot_come).filter(|_| !is_left)
 }
 
 /// Elements of a scope with open work. Only these can bring a token.

@@ -22,6 +22,7 @@ mod invoice_lines;
 mod mixed_results;
 mod paid_once_more;
 mod timed_out_payments;
+mod refused_joins;
 mod same_request;
 mod approvers_changes;
 mod second_submits;
