@@ -3,6 +3,7 @@
 use bpmn::ElementIndex;
 
 use super::{Point, called, calls, choices, straight_on};
+use crate::approval::lost_refusals::refuses;
 use crate::ctx::Ctx;
 use crate::instance::{Change, Doer, Writer};
 
@@ -44,11 +45,17 @@ pub(crate) fn are_only_approvers(
     let has_got_it_back = |it: &Writer| {
         next.is_some_and(|next| next.revision == it.vote && state.decisions_gap() <= since)
     };
+    let is_approved_by = |at| {
+        let mut votes = state.decisions().iter().filter(|it| (since..at).contains(&it.revision));
+        votes.rfind(|it| it.element == node).is_some_and(|it| !refuses(it))
+    };
     let is_correction = |it: &Writer| {
         let is_free = |at| {
             (choices::is_asking(ctx.element(at)) && !choices::is_approver(ctx, at))
                 || has_got_it_back(it)
-                || straight_on(ctx.model.definition(), Point::Out(node)).contains(&Point::In(at))
+                || (is_approved_by(it.vote)
+                    && straight_on(ctx.model.definition(), Point::Out(node))
+                        .contains(&Point::In(at)))
         };
         it.is_submit
             || state.initiator() == Some(&it.person)

@@ -234,16 +234,12 @@ fn forgotten(ctx: &Ctx<'_>, holds: &valid_decisions::Held) -> Vec<String> {
 fn broken_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
     let state = ctx.state();
     let Some(here) = state.branch(branch).path.last() else { return Vec::new() };
-    let is_thrown = |event| {
-        choices::all(ctx)
-            .any(|it| state.visits(it) > 0 && choices::set_off_by(ctx, it).contains(&event))
-    };
     let is_before = |visit: &Visit| {
         let mut own = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
         let from = ctx.model.around(visit.element).map(Point::In);
         // No line leads to an event sub-process, nor from a signal to where it is caught.
         ctx.model.around(here.element).any(|it| ctx.model.start_of_event_sub_process(it).is_some())
-            || own.any(|it| it.gave > visit.gave && is_thrown(it.element))
+            || own.any(|it| it.gave > visit.gave && is_thrown(ctx, it.element))
             || can_reach(ctx.model.definition(), from, None).contains(&Point::In(here.element))
     };
     let others =
@@ -257,6 +253,12 @@ fn broken_off(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
         unfinished(ctx, it).or_else(of_runs).filter(|_| is_before(it.visit(state)))
     });
     found.collect()
+}
+
+/// True if the process itself may have set an event off.
+fn is_thrown(ctx: &Ctx<'_>, event: ElementIndex) -> bool {
+    choices::all(ctx)
+        .any(|it| ctx.state().visits(it) > 0 && choices::set_off_by(ctx, it).contains(&event))
 }
 
 /// What may have been paid at a visit whose work, task or refund was not finished, also in a call.

@@ -488,8 +488,9 @@ fn work_items(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
         let rules = approval::rules_of(model, activity);
         if let Some(verdict) = approval::verdict(rules, task) {
             let word = verdict.decision.as_deref().unwrap_or(crate::APPROVE);
-            // What an earlier instance of a call has lost is not known here.
+            // What an earlier instance of a call has lost is not known here, nor who has changed a value in a call.
             let may_wait = state.parent().is_some()
+                || (model.has_calls() && state.has_had_objection(activity.element))
                 || account::reading(model, state, |ctx| lost_refusals::is_awaited(ctx, *id));
             if crate::is_refusal(word) || !may_wait {
                 wrong.push(format!("task {id} is open, but its votes decide it as `{word}`"));

@@ -60,6 +60,43 @@ fn only_the_initiator_or_a_clerk_brings_a_new_request_at_an_earlier_task() {
 }
 
 #[test]
+fn a_worker_makes_no_new_request_of_an_approvers_change() {
+    let process = format!("q\nuser q who=mgr -> w\njob w -> m\n{VETO} -> pay");
+    for (theirs, wanted) in [("$count=9", "m"), ("", "pay")] {
+        let acts = format!(
+            "complete q user=mgr; complete-job w; {REJECTS}; complete s user=ines; \
+             complete q user=mgr {theirs}; complete-job w $amount=900; complete m user=ann"
+        );
+        assert_eq!(after(&process, &acts), wanted);
+    }
+}
+
+#[test]
+fn an_approver_on_the_line_back_lifts_no_veto() {
+    let process = "m\nuser m who=ann,cfo +veto=cfo +guarded=amount -> x
+        xor x -> r [= decision = \"reject\"], pay default\nuser r assignee=ines -> q\nuser q who=mgr -> m";
+    for (hers, theirs, wanted) in [("", "$amount=900", "m"), ("$amount=50", "", "pay")] {
+        let acts = format!(
+            "{REJECTS}; complete r user=ines {hers}; complete q user=mgr {theirs}; complete m user=ann"
+        );
+        assert_eq!(after(process, &acts), wanted);
+    }
+}
+
+#[test]
+fn an_earlier_approver_in_a_call_lifts_no_veto() {
+    let mut family = start(
+        &format!("c\nCALL\nflow c -> m\n{VETO} -> pay"),
+        "start s -> q\nuser q who=mgr +guarded=amount -> e\nend e",
+    );
+    family.child("complete q user=mgr");
+    family.caller(&format!("{REJECTS}; complete s user=ines"));
+    family.child("complete q user=mgr $amount=900");
+    family.caller("complete m user=ann");
+    assert_eq!(family.state(), "m");
+}
+
+#[test]
 fn an_approver_of_the_caller_lifts_no_veto() {
     for (hers, theirs, wanted) in [("", "$amount=900", "c"), ("$amount=50", "", "pay")] {
         let mut family = start(
@@ -157,5 +194,18 @@ fn no_deadline_approves_for_the_level_that_has_refused() {
             let wanted = [["m", "k"], ["c", "pay"]][usize::from(is_called)][usize::from(is_passed)];
             assert_eq!(family.state(), wanted, "{process}");
         }
+    }
+}
+
+#[test]
+fn nor_for_a_level_that_a_worker_has_named() {
+    let process = "w\njob w -> m\nuser m who==next +guarded=amount +onReject=initiator deadline=PT1H/pass -> k
+        user k assignee=clerk -> x\nxor x -> w [= next = \"ann\"], pay default";
+    let first = "complete-job w $next=ann; complete m user=ann; complete k user=clerk; complete-job w $next=bob";
+    for (change, wanted) in [("", "m"), ("$amount=5", "k")] {
+        let acts = format!(
+            "{first}; complete m user=bob decision=reject; complete s user=ines {change}; {first}; {HOUR}"
+        );
+        assert_eq!(after(process, &acts), wanted);
     }
 }

@@ -52,6 +52,10 @@ fn each_drawing_of_a_timeout_stops_a_payment_without_its_own_item() {
         "sub w -> e {\nstart ws -> t\ntimer t duration=PT1H -> again\nAGAIN -> we\nend we\n}
         boundary b on=w message=ok key==1 -> e"
             .to_owned(),
+        "user w who=bob deadline=PT1H/pass -> x\nxor x -> e [= confirmed = true], again default\nAGAIN -> e"
+            .to_owned(),
+        around("boundary t on=r duration=PT1H keep -> le\nend le outcome=le escalation=L", "e")
+            + "\nboundary b on=w escalation=L keep -> again\nAGAIN -> e",
         "user w who=bob -> x\nxor x -> again [= decision = \"missing\"], e default
         boundary t on=w duration=PT1H -> again\nAGAIN -> e"
             .to_owned(),
@@ -132,14 +136,14 @@ fn an_old_value_is_no_answer_of_a_deputy() {
 
 #[test]
 fn of_a_manager_and_a_deputy_only_one_pays() {
-    let process = |beside: &str| {
+    let process = |beside: &str, item: &str| {
         format!(
             "start s -> m\nuser m who=mgr +guarded=amount -> own\njob own pays=true -> e
-            boundary t on=m duration=PT1H keep -> {beside}\njob other pays=true -> e\nend e"
+            boundary t on=m duration=PT1H keep -> {beside}\njob other pays=true {item} -> e\nend e"
         )
     };
-    let play = |beside: &str, acts: &str| {
-        let mut family = Family::start(&process(beside), IDLE);
+    let play = |beside: &str, item: &str, acts: &str| {
+        let mut family = Family::start(&process(beside, item), IDLE);
         family.members[0].may_stop = true;
         family.caller(&format!("{HOUR}; {acts}"));
         family.state()
@@ -150,10 +154,12 @@ fn of_a_manager_and_a_deputy_only_one_pays() {
         "complete d user=dep; complete-job other; complete m user=mgr",
         "complete d user=dep; complete m user=mgr",
     ] {
-        says(&play(deputy, acts), PAID);
+        says(&play(deputy, "", acts), PAID);
     }
-    // A fee for the delay is no deputy's payment.
-    assert_eq!(play("other", "complete-job other; complete m user=mgr"), "own");
+    // Only its own item tells a fee for the delay from that.
+    let acts = "complete-job other; complete m user=mgr";
+    says(&play("other", "", acts), PAID);
+    assert_eq!(play("other", "paysFor=amount", acts), "own");
 }
 
 #[test]
@@ -172,4 +178,67 @@ fn of_their_two_calls_only_one_pays() {
     family.members[2].may_stop = true;
     family.child("complete u user=tom");
     says(&in_call(&family), PAID);
+}
+
+#[test]
+fn the_order_of_a_payment_and_a_timeout_beside_it_does_not_matter() {
+    let process = format!(
+        "f\nand f -> pay, w\njob pay pays=true -> e\n{RACE} -> again\njob again pays=true -> e\nend e"
+    );
+    for acts in [format!("complete-job pay; {HOUR}"), format!("{HOUR}; complete-job pay")] {
+        says(&after(&process, &acts), PAID);
+    }
+}
+
+#[test]
+fn a_timeout_counts_if_it_ends_a_call_with_an_error() {
+    let mut family = approved(
+        "pay\njob pay pays=true -> c\nCALL\nflow c -> e\nboundary b on=c error=L -> again
+        job again pays=true -> e\nend e",
+        &format!("start s -> w\n{RACE} -> late\nend e outcome=e\nend late outcome=late error=L"),
+    );
+    family.caller("complete-job pay");
+    family.child(HOUR);
+    says(&family.state(), PAID);
+}
+
+#[test]
+fn a_timeout_before_the_first_payment_of_a_call_stops_no_fee() {
+    let mut family = approved(
+        "c\nCALL\nflow c -> x\nxor x -> fee [= amount > 10], e default\njob fee pays=true -> e\nend e",
+        &format!("start s -> w\n{RACE} -> pay\njob pay pays=true -> e\nend e"),
+    );
+    family.child(&format!("{HOUR}; complete-job pay"));
+    assert_eq!(family.state(), "fee");
+}
+
+#[test]
+fn a_balance_is_free_behind_an_answer_or_a_deputys_approval() {
+    let lines = "xor x -> again [= amount > 10], e default\nAGAIN -> e";
+    let cancel = "sub ev event {\nstart es message=cancel key==1 -> ee\nend ee outcome=ee\n}";
+    for (drawing, acts) in [
+        ("events w -> ok, t\ncatch ok signal=ok -> x\ncatch t duration=PT1H -> w", "; signal ok"),
+        ("timer w duration=PT1H -> x", ""),
+        (
+            "user w who=bob -> x\nboundary t on=w duration=PT1H -> d\nuser d who=dep -> x",
+            "; complete d user=dep",
+        ),
+    ] {
+        let process = paid_around(&format!("{drawing}\n{lines}\n{cancel}"), "");
+        let state = after(&process, &format!("complete-job pay; {HOUR}{acts}"));
+        assert!(state.ends_with("again"), "{drawing}: {state}");
+    }
+}
+
+#[test]
+fn a_reminder_of_a_called_process_is_no_timeout() {
+    let mut family = approved(
+        "pay\njob pay pays=true -> c\nCALL\nflow c -> x\nxor x -> rest [= amount > 10], e default
+        job rest pays=true -> e\nend e",
+        "start s -> w\nreceive w message=ok key==1 -> e\nend e outcome=e\nboundary b on=w signal=ok -> e
+        sub ev event {\nstart es duration=PT1H keep -> ee\nend ee outcome=ee\n}",
+    );
+    family.caller("complete-job pay");
+    family.child(&format!("{HOUR}; signal ok"));
+    assert_eq!(family.state(), "rest");
 }

@@ -43,9 +43,14 @@ fn new_values(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) ->
         let results = |all: &[Changed]| {
             BTreeSet::from_iter(all.iter().flat_map(|it| ctx.model.made_of(&it.name)))
         };
+        // A worker may have made anything of their change, unless that came with the reject.
+        let may_be_theirs = theirs.iter().any(|it| !came_with_reject(ctx.state(), node, &it.name));
         let theirs = results(&theirs);
-        let sources =
-            others.into_iter().filter(|it| it.is_by_initiator || !theirs.contains(&*it.name));
+        let sources = others.into_iter().filter(|it| {
+            it.is_by_initiator
+                || by_people::have_set(ctx, &it.name)
+                || !(may_be_theirs || theirs.contains(&*it.name))
+        });
         let new = results(&Vec::from_iter(sources));
         found.retain(|it| new.contains(&*it.name));
     }

@@ -39,6 +39,8 @@ struct Payment {
     is_beside: bool,
     /// True if an event of an activity around it, or a timeout behind or beside it, has led to the payment which is due.
     is_before_event: bool,
+    /// True if the end of its instance rests on a timeout that has not come before it.
+    is_before_timeout: bool,
     /// True if the way to the payment which is due has rounds too.
     is_before_round: bool,
     /// The revision of the visit.
@@ -114,7 +116,7 @@ pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u
                 .concat()
         };
         let mut all = calls::in_caller(ctx, read).unwrap_or_default();
-        if !all.is_empty() && timeouts::newest(ctx, Some(branch)).is_some() {
+        if !all.is_empty() && !timeouts::before(ctx, last_of(ctx, branch)).is_empty() {
             all.iter_mut().for_each(|it| it.is_before_event = true);
         }
         all
@@ -243,9 +245,8 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
         element.extras().repeat.is_none() && repeated.contains(&site(ctx, *it)) && is_around()
     });
     let events = Vec::from_iter(own.iter().map(|it| it.visit(state).element));
-    let timed_out_at = LazyCell::new(|| to.and_then(|it| timeouts::newest(ctx, Some(it))));
-    let last =
-        to.map(|branch| Spot { branch, index: state.branch(branch).path.len().saturating_sub(1) });
+    let last = to.and_then(|it| last_of(ctx, it));
+    let timed_out = LazyCell::new(|| timeouts::before(ctx, last));
     let found = way.into_iter().flat_map(|spot| {
         let made = if Some(spot) == last { of_ended_calls(ctx, spot) } else { made_at(ctx, spot) };
         let mut made =
@@ -261,12 +262,30 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
             it.is_before_event =
                 events.iter().any(|it| happens_to(ctx, *it, spot.visit(state).element));
             it.gave = spot.visit(state).gave;
-            it.is_before_event |= *timed_out_at >= Some(it.gave)
-                || last.is_some_and(|last| timeouts::has_deputy(ctx, spot, last));
+            it.is_before_timeout = timed_out.iter().any(|timeout| {
+                timeouts::is_apart_from(ctx, *timeout, spot)
+                    || (*timeout == spot && it.is_before_timeout)
+            });
+            it.is_before_event |= last.is_some_and(|last| {
+                it.is_before_timeout || is_behind_timeout(ctx, (spot, it), last)
+            });
         }
         made
     });
     found.collect()
+}
+
+/// True if a timeout has brought a payment first, beside the way to another. One that names its item may come beside one
+/// that does not, in either order.
+fn is_behind_timeout(ctx: &Ctx<'_>, (paid, payment): (Spot, &Payment), due: Spot) -> bool {
+    (payment.item.is_empty() || !names_at(ctx, due.visit(ctx.state()).element).is_empty())
+        && timeouts::before(ctx, Some(paid))
+            .into_iter()
+            .any(|it| timeouts::is_apart_from(ctx, it, due))
+}
+
+fn last_of(ctx: &Ctx<'_>, branch: LocalId) -> Option<Spot> {
+    ctx.state().branch(branch).path.len().checked_sub(1).map(|index| Spot { branch, index })
 }
 
 /// A payment with the item of its visit, and once more if a cashier has corrected that.
@@ -317,8 +336,7 @@ fn has_come_round(ctx: &Ctx<'_>, paid: Spot, newest: &BTreeMap<Site, u32>) -> bo
 /// True if the token of a visit has come to an activity after a branch that is still in it.
 fn has_overtaken(ctx: &Ctx<'_>, paid: Spot, branch: LocalId) -> bool {
     let state = ctx.state();
-    let last = state.branch(branch).path.len().checked_sub(1).map(|index| Spot { branch, index });
-    last.into_iter().flat_map(|it| way::outwards(state, it)).any(|own| {
+    last_of(ctx, branch).into_iter().flat_map(|it| way::outwards(state, it)).any(|own| {
         way::outwards(state, paid).any(|it| {
             site(ctx, it) == site(ctx, own) && it.visit(state).number > own.visit(state).number
         })
