@@ -10,7 +10,7 @@ mod counts;
 mod grounds;
 mod hidden_words;
 pub(super) mod inputs;
-mod late_words;
+pub(super) mod late_words;
 mod outcomes;
 mod said;
 pub(crate) mod verdicts;

@@ -8,12 +8,14 @@ pub(crate) mod left_behind;
 mod open_votes;
 mod other_way;
 pub(super) mod terminated;
+mod unreached;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{Approval, Element, ElementIndex, ElementKind, OnReject, Throw, Timer, Trigger};
 
+pub(super) use self::unreached::never_reached;
 use super::way::is_decision;
 use super::weight::{self, Weight};
 use super::words::{is_approval, is_yes};
@@ -196,7 +198,8 @@ pub(super) fn has_approved(ctx: &Ctx<'_>, visit: &Visit) -> bool {
 }
 
 /// The nodes that were still to come, and that had refused or lost their say while the event was waited for. A date
-/// is waited for from the beginning. Unless something is paid, only the say of a node that guards counts.
+/// is waited for from the beginning. Unless something is paid, only the say of a node that guards counts, and the reject
+/// of an approver.
 fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<ElementIndex> {
     let (state, own) = (ctx.state(), visits_in(ctx, it.region, it.at));
     let (all, current) =
@@ -209,6 +212,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
         let decided = visits.filter(|it| it.done.is_some() || !it.called.is_empty());
         let last = decided.max_by_key(|it| it.number);
         let counts = is_paid || guards(ctx, *node);
+        let reject_counts = counts || has_final_rejects(ctx, *node);
         let is_meanwhile = |at: u64| (began..=it.at).contains(&at);
         let is_refused = |it: &Visit| has_refused(ctx, it) && is_meanwhile(it.gave);
         let mut runs = current.iter().map(|it| it.visit(state)).filter(|it| it.element == *node);
@@ -217,10 +221,12 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             || (is_paid
                 && (runs.any(is_refused) || objections::is_being_reworked(ctx, *node, it.at)))
             || is_owed_in_call(ctx, it, *node, is_paid)
-            || open_votes::has_objection(ctx, *node, it.at, counts)
-            || (counts && !objections::unanswered_at(ctx, *node).is_empty())
-            || (counts && objections::refusers(ctx, it.branch, *node).is_some())
-            || (counts && has_refused_before(ctx, *node))
+            || open_votes::has_objection(ctx, *node, it.at, reject_counts)
+            || (counts && open_votes::has_reject_in_runs(ctx, it, *node))
+            || (reject_counts
+                && (!objections::unanswered_at(ctx, *node).is_empty()
+                    || objections::refusers(ctx, it.branch, *node).is_some()
+                    || has_refused_before(ctx, *node)))
             || (is_paid && objections::may_have_forgotten(ctx, *node))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at) && last.is_none_or(|last| last.number < visit) && counts
@@ -238,6 +244,15 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     ahead.extend(it.element.filter(|node| is_owed_in_call(ctx, it, *node, is_paid)));
     ahead.extend(appeals.iter().map(|it| it.element));
     ahead.into_iter().filter(decides).filter(is_owed).filter(still_counts).collect()
+}
+
+/// True for a task with rules of approval whose reject is more than a word for its lines, or a call of such a task.
+fn has_final_rejects(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let is_such = |it: &Element| {
+        matches!(&it.kind, ElementKind::UserTask(task) if task.rules().on_reject != OnReject::Line)
+            && !is_clerks(it)
+    };
+    is_such(ctx.element(node)) || calls::has_below(ctx, ctx.model, node, is_such)
 }
 
 /// True if a reject in an earlier instance of a call has sent the same request back, and its node has not approved since.
@@ -308,28 +323,6 @@ fn ahead(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> BTreeSet<ElementIndex> {
     let stops = |at: Point| Some(at) == end || is_event(ctx, at);
     let found = way::reach_until(ctx.model.definition(), tokens_in(ctx, it), stops);
     found.into_iter().filter(|it| matches!(it, Point::In(_))).map(Point::element).collect()
-}
-
-/// The elements that the tokens of a sub-process, or else of the instance, were sure to reach before they were ended.
-pub(super) fn never_reached(ctx: &Ctx<'_>, visit: Option<&Visit>) -> Vec<ElementIndex> {
-    let (element, region) = visit.map_or((None, WHOLE.region), |it| (Some(it.element), it.region));
-    let is_scope = |it| matches!(ctx.element(it).kind, ElementKind::SubProcess { .. });
-    if !element.is_none_or(is_scope) || region.is_none() {
-        return Vec::new();
-    }
-    let is_doubtful = |at: Point| {
-        let it = ctx.element(at.element());
-        let waits = matches!(it.kind, ElementKind::CatchEvent(_) | ElementKind::ReceiveTask { .. });
-        let chooses = it.outgoing.len() > 1 && !matches!(it.kind, ElementKind::ParallelGateway);
-        Some(at.element()) == element
-            || is_event(ctx, at)
-            || (matches!(at, Point::Out(_)) && (waits || chooses))
-    };
-    let all = Interrupted { element, region, ..WHOLE };
-    let found = way::reach_until(ctx.model.definition(), tokens_in(ctx, &all), is_doubtful);
-    let inside = visits_in(ctx, region, u64::MAX);
-    let found = found.into_iter().map(Point::element).filter(|it| Some(*it) != element);
-    found.filter(|at| inside.iter().all(|it| it.element != *at)).collect()
 }
 
 /// Where the tokens were, but for one that has thrown the event: the file draws that for the way that it has taken.
@@ -446,7 +439,7 @@ fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex, is_against_refusa
         let own = [Point::In(from.element())];
         way::can_reach(ctx.model.definition(), own, None).contains(&Point::In(task))
     };
-    (is_against_refusal || (is_clerks(ctx, task) && calls::has_guards(ctx)))
+    (is_against_refusal || (is_clerks(ctx.element(task)) && calls::has_guards(ctx)))
         && (without_events(ctx, [from]).contains(&Point::In(task))
             || (is_against_refusal && !is_behind()))
 }
@@ -467,10 +460,11 @@ pub(super) fn misses_change(ctx: &Ctx<'_>, node: ElementIndex, since: &[&Visit])
 }
 
 /// True for a task whose file says nothing about approving. Field rights, deadlines, copies and returns do not.
-fn is_clerks(ctx: &Ctx<'_>, task: ElementIndex) -> bool {
-    let (rules, plain) = (rules_of(ctx, task), Approval::PLAIN);
+fn is_clerks(task: &Element) -> bool {
+    let ElementKind::UserTask(own) = &task.kind else { return false };
+    let (rules, plain) = (own.rules(), Approval::PLAIN);
     let Approval { fields, has_split_fields, back, deadlines, copies, .. } = plain.clone();
-    way::is_plain_task(ctx.element(task))
+    way::is_plain_task(task)
         || (rules != plain
             && Approval { fields, has_split_fields, back, deadlines, copies, ..rules.clone() }
                 == *plain)
@@ -530,7 +524,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     }
     // A reject in an unfinished vote was not final, so any approver may decide instead.
     let has_approver =
-        || since.iter().any(|it| has_approved(ctx, it) && !is_clerks(ctx, it.element));
+        || since.iter().any(|it| has_approved(ctx, it) && !is_clerks(ctx.element(it.element)));
     let is_appealed = |node| cut_appeals::is_at(ctx, &found, node);
     let is_refused = |node| {
         has_lost_final_refusal(ctx, node)
@@ -544,7 +538,9 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
             && (is_paid || !is_thrown(ctx, &found) || may_be_paid(ctx, &found, *node, &since))
     });
     let entry = |element| {
-        let reason = open_votes::has_objection(ctx, element, found.at, true).then(|| {
+        let is_vote = open_votes::has_objection(ctx, element, found.at, true)
+            || open_votes::has_reject_in_runs(ctx, &found, element);
+        let reason = is_vote.then(|| {
             let id = &ctx.element(element).id;
             format!("{id} lacks the approval, because an event has ended a vote that has a reject, or a word that holds back")
         });

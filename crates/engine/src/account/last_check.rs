@@ -161,13 +161,18 @@ pub(crate) fn stops_work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
     true
 }
 
-/// Checks open work again: all of it after a step that has changed variables, and payments while a refusal stands.
+/// Checks open work again: all of it after a step that has changed variables or behind a join that has missed a
+/// word, and payments while a refusal stands.
 pub(crate) fn stop_open_work(ctx: &mut Ctx<'_>, before: &Instance) {
     if !open_work::may_exist(ctx) {
         return;
     }
     let mut work = BTreeSet::from_iter(with_other_values(ctx, before));
-    if !refusals::standing(ctx, None).is_empty() || !refusals::of_side_branches(ctx).is_empty() {
+    if combined::late_words::is_any_missed(ctx) {
+        work.extend(open_work::untouched(ctx, before));
+    } else if !refusals::standing(ctx, None).is_empty()
+        || !refusals::of_side_branches(ctx).is_empty()
+    {
         work.extend(
             open_work::untouched(ctx, before).into_iter().filter(|it| pays(ctx.element(it.2))),
         );

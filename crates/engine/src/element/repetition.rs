@@ -28,7 +28,7 @@ use crate::flow::region;
 use crate::instance::{ActivityState, Instance, Loop, SharedMap, Stage};
 use crate::key::LocalId;
 
-pub(crate) use counters::counters;
+pub(crate) use counters::{counters, of_runs};
 pub(crate) use reopen::{is_sequential, open_again, plan_again};
 
 /// The variable with the number of a run. It starts at 0 or 1, depending on the dialect of the

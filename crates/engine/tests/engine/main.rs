@@ -25,6 +25,7 @@ mod same_request;
 mod second_submits;
 mod spared;
 mod silence;
+mod timed_out;
 mod listened_copies;
 mod listened_results;
 mod standing_orders;

@@ -8,7 +8,7 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex, Repeat};
 use expr::Value;
 
 use super::call_words::{self, last_words};
-use super::inputs::{Answer, Inputs, before, mapped_values};
+use super::inputs::{Answer, Inputs, Skip, before, mapped_values};
 use super::{other_lines, unread, verdicts};
 use crate::account::recount::Retry;
 use crate::account::{
@@ -20,6 +20,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::element;
+use crate::event::Automatic;
 use crate::flow::route;
 use crate::instance::{DECISION, Decision, Visit};
 use crate::key::LocalId;
@@ -70,22 +71,38 @@ pub(super) fn misread(ctx: &Ctx<'_>, spot: Spot, then: &Inputs<'_>) -> Option<En
     })
 }
 
-/// The same for a guard that is skipped.
+/// The same for a guard that is skipped, or that has passed without people or runs.
 pub(super) fn skipped(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
-    let (node, skip) = (visit.element, choices::skip_at(ctx, spot.branch, visit)?);
+    let has_nobody = match &visit.done {
+        Some(done) => done.automatic == Some(Automatic::Nobody),
+        None => {
+            ctx.element(visit.element).extras().repeat.is_some()
+                && visit.left > 0
+                && visit.region.is_none_or(|it| state.region(it).branches.is_empty())
+        }
+    };
+    let is_guard = || !rules_of(ctx, visit.element).guarded.is_empty();
+    let lists = (has_nobody && is_guard()).then(|| ctx.model.asks_at(visit.element));
+    let skip = choices::skip_at(ctx, spot.branch, visit).map(Skip::If);
+    let mut all = skip.into_iter().chain(lists.into_iter().flatten().map(Skip::IfEmpty));
+    all.find_map(|it| skipped_by(ctx, spot, it))
+}
+
+fn skipped_by<'a>(ctx: &Ctx<'a>, spot: Spot, skip: Skip<'a>) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let node = visit.element;
     let inputs = Inputs::of_skip(ctx, spot, skip)?.by_now(ctx);
     let later = way::since(ctx.model.definition(), state, visit);
-    let holds = |skip, values: &Variables| {
-        evaluate::condition_with(ctx, spot.branch, skip, values) == Ok(true)
-    };
+    let holds = |skip: Skip<'_>, values: &Variables| skip.holds(ctx, spot.branch, values);
     let is_left_out = |it: &Meaning| {
         let with = |value| inputs.with(ctx, &it.answer, value);
         let meant = with(&it.value);
         let stands_in = |other: &&Visit| {
             let own = rules_of(ctx, other.element).auto_skip.as_ref();
             let own = own.or(element::skip_of(ctx, spot.branch, other.element));
-            own.is_some_and(|it| holds(it, &meant)) && interrupted::has_approved(ctx, other)
+            own.is_some_and(|it| holds(Skip::If(it), &meant))
+                && interrupted::has_approved(ctx, other)
         };
         let is_drawn = || {
             inputs.constants(ctx).any(|it| *it == Value::Null)
@@ -94,9 +111,8 @@ pub(super) fn skipped(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         };
         // A missing answer may be meant to go the way of a refusal.
         let is_refused = it.is_missing() && holds(skip, &with(&it.refusal));
-        let is_passed = |it: &&Visit| {
-            calls::leads_to_payment(ctx, it.element) || (!is_refused && is_goal(ctx, it))
-        };
+        let is_passed =
+            |it: &&Visit| brings_payment(ctx, it.element) || (!is_refused && is_goal(ctx, it));
         holds(skip, &with(&it.answer.value))
             && !holds(skip, &meant)
             && !(it.is_missing() && is_drawn())
@@ -104,7 +120,8 @@ pub(super) fn skipped(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     };
     let meaning = meanings(ctx, &inputs).into_iter().find(is_left_out)?;
     // `autoSkip` leaves out no task that the flow has gone back to.
-    let retry = visit.done.is_none().then_some(Retry::Impossible);
+    let is_auto_skip = visit.done.is_some() && matches!(skip, Skip::If(_));
+    let retry = (!is_auto_skip).then_some(Retry::Impossible);
     let what = format!("the rules of {} have skipped it", ctx.element(node).id);
     meaning.debt(ctx, spot, &what, retry).filter(|_| !has_approved_values(ctx, spot.branch, node))
 }
@@ -135,12 +152,7 @@ fn meanings(ctx: &Ctx<'_>, inputs: &Inputs<'_>) -> Vec<Meaning> {
         match value {
             Value::Null => {
                 if node.is_none() {
-                    let earlier = before(ctx, *spot);
-                    others = verdicts::of_unanswered(ctx, &earlier, name);
-                    let cut_off = earlier.iter().filter(|it| is_cut_off(ctx, it));
-                    others.extend(
-                        cut_off.filter_map(|it| mapped_values(ctx, spot.branch, it.element, name)),
-                    );
+                    others = of_unanswered(ctx, *spot, name);
                 }
                 if !asked.is_empty() && was_asked(ctx, *spot, name, node.as_ref()) {
                     others.extend(asked.iter().map(|it| instead(it)));
@@ -162,6 +174,22 @@ fn meanings(ctx: &Ctx<'_>, inputs: &Inputs<'_>) -> Vec<Meaning> {
             |[value, refusal]: [Value; 2]| Meaning { answer: answer.clone(), value, refusal };
         found.extend(others.into_iter().map(meaning));
     }
+    found
+}
+
+/// What an approval and a refusal would have given a variable that lacks the answer of a task before a visit, here or
+/// in a caller that has handed it in.
+fn of_unanswered(ctx: &Ctx<'_>, spot: Spot, name: &str) -> Vec<[Value; 2]> {
+    let earlier = before(ctx, spot);
+    let mut found = verdicts::of_unanswered(ctx, &earlier, name);
+    let cut_off = earlier.iter().filter(|it| is_cut_off(ctx, it));
+    found.extend(cut_off.filter_map(|it| mapped_values(ctx, spot.branch, it.element, name)));
+    let above = calls::in_caller(ctx, |caller, call| {
+        let name = calls::outer_name(caller.model, call.element, name)?;
+        let index = caller.state().branch(call.branch).path.len().checked_sub(1)?;
+        Some(of_unanswered(caller, Spot { branch: call.branch, index }, name))
+    });
+    found.extend(above.flatten().unwrap_or_default());
     found
 }
 
@@ -271,11 +299,28 @@ fn left_out(
         let behind = can_reach(definition, [Point::Out(*guard)], Some(visit.element));
         let is_behind = |it: &Visit| behind.contains(&Point::In(it.element));
         later.iter().any(|it| {
-            calls::leads_to_payment(ctx, it.element)
-                || (!is_refused && is_behind(it) && is_goal(ctx, it))
+            brings_payment(ctx, it.element) || (!is_refused && is_behind(it) && is_goal(ctx, it))
         }) && !later.iter().any(|it| !is_behind(it) && stands_in(it))
     };
     guards.into_iter().filter(|it| !has_approved_values(ctx, spot.branch, *it)).find(is_passed)
+}
+
+/// True for a payment, and for an end behind which a caller pays without reading a result.
+fn brings_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let source = ctx.element(element);
+    let ends_call = source.parent.is_none()
+        && matches!(&source.kind, ElementKind::EndEvent(end) if !end.rejected);
+    let pays_behind = |caller: &Ctx<'_>, call: ElementIndex| {
+        let reads_result = |at: Point| {
+            choices::read_at(caller, at.element()).any(|it| {
+                trail::is_result(caller, it) || calls::is_named_by_called(caller, call, it)
+            })
+        };
+        let ahead = way::reach_until(caller.model.definition(), [Point::Out(call)], reads_result);
+        ahead.iter().any(|it| it.element() != call && brings_payment(caller, it.element()))
+    };
+    calls::leads_to_payment(ctx, element)
+        || (ends_call && weight::at_call(ctx, pays_behind) == Some(true))
 }
 
 pub(super) fn is_goal(ctx: &Ctx<'_>, visit: &Visit) -> bool {

@@ -3,7 +3,7 @@
 use bpmn::{ElementIndex, FlowIndex};
 use expr::Value;
 
-use super::inputs::{Answer, Inputs, before};
+use super::inputs::{Answer, Inputs, Skip, before};
 use super::said::{self, Said};
 use super::{other_lines, unread, verdicts};
 use crate::account::recount::Retry;
@@ -95,7 +95,7 @@ pub(super) fn spared(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         Some(Said::Skipped) => rules_of(ctx, visit.element).auto_skip.as_ref(),
         Some(_) => None,
     }?;
-    let inputs = Inputs::of_skip(ctx, spot, skip)?;
+    let inputs = Inputs::of_skip(ctx, spot, Skip::If(skip))?;
     let answer = inputs
         .answers()
         .into_iter()

@@ -14,6 +14,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
+use crate::data::fields::types::is_empty;
 use crate::instance::{DECISION, Decision, Visit};
 use crate::key::LocalId;
 use crate::model::readers::at_place;
@@ -48,6 +49,25 @@ impl Answer {
             _ => other.clone(),
         };
         among.insert(self.name.clone(), new);
+    }
+}
+
+/// An expression that can leave out a task.
+#[derive(Clone, Copy)]
+pub(super) enum Skip<'a> {
+    If(&'a Expression),
+    /// It gives people or runs.
+    IfEmpty(&'a Expression),
+}
+
+impl Skip<'_> {
+    pub(super) fn holds(self, ctx: &Ctx<'_>, branch: LocalId, values: &Variables) -> bool {
+        match self {
+            Self::If(it) => evaluate::condition_with(ctx, branch, it, values) == Ok(true),
+            Self::IfEmpty(it) => {
+                evaluate::value_with(ctx, branch, it, values).is_ok_and(|it| is_empty(&it))
+            }
+        }
     }
 }
 
@@ -100,14 +120,14 @@ impl<'a> Inputs<'a> {
         )
     }
 
-    /// None if the engine can't tell any more what has made a skip true.
-    pub(super) fn of_skip(ctx: &Ctx<'a>, spot: Spot, skip: &'a Expression) -> Option<Self> {
-        let names = BTreeSet::from_iter(ctx.model.read_by(skip).cloned());
-        names.iter().find(|it| ctx.model.has_calls() || trail::is_result(ctx, it))?;
-        let holds =
-            |it: &Variables| evaluate::condition_with(ctx, spot.branch, skip, it) == Ok(true);
-        let seen = seen_at(ctx, spot).into_iter().find(holds)?;
-        Some(Self::of(ctx, vec![skip], Reading { spot, names, seen }.filled(ctx), &|name| {
+    /// None if the engine can't tell any more what has made a skip hold.
+    pub(super) fn of_skip(ctx: &Ctx<'a>, spot: Spot, skip: Skip<'a>) -> Option<Self> {
+        let (Skip::If(source) | Skip::IfEmpty(source)) = skip;
+        let names = BTreeSet::from_iter(ctx.model.read_by(source).cloned());
+        let has_family = ctx.model.has_calls() || ctx.state().parent().is_some();
+        names.iter().find(|it| has_family || trail::is_result(ctx, it))?;
+        let seen = seen_at(ctx, spot).into_iter().find(|it| skip.holds(ctx, spot.branch, it))?;
+        Some(Self::of(ctx, vec![source], Reading { spot, names, seen }.filled(ctx), &|name| {
             may_hold_answers(ctx, name)
         }))
     }

@@ -8,12 +8,19 @@ use super::call_words::{Said, last_words};
 use super::{decision_after, outweighs, unread};
 use crate::account::recount::Retry;
 use crate::account::weight::{self, Weight};
-use crate::account::{Entry, Point};
+use crate::account::{Entry, Point, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::instance::{Place, Visit};
 use crate::key::LocalId;
 use crate::{APPROVE, is_refusal};
+
+/// True if any join has such a debt.
+pub(in crate::account) fn is_any_missed(ctx: &Ctx<'_>) -> bool {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    definition.elements.iter().any(|it| matches!(it.kind, ElementKind::ComplexGateway { .. }))
+        && way::current(definition, state, None).into_iter().any(|it| missed(ctx, it).is_some())
+}
 
 /// The debt of a join that has gone on without such a word, in its last round.
 pub(super) fn missed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {

@@ -19,8 +19,8 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
-use crate::element::event_sub_process;
 use crate::element::handler::{self, Phase};
+use crate::element::{event_sub_process, repetition};
 use crate::event::DebtKind;
 use crate::instance::{DECISION, Holder, Instance, Transition, Visit, is_digest};
 use crate::key::LocalId;
@@ -43,6 +43,15 @@ enum Rank {
     Word(Weight, bool),
     /// True for `reject`.
     Refusal(Weight, bool),
+}
+
+/// Whose say an approval needs.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Needs {
+    One,
+    /// That of each run which no completion condition has ended.
+    AwaitedRuns,
+    AllRuns,
 }
 
 impl Say {
@@ -313,7 +322,7 @@ pub(super) fn sets(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
 ///
 /// Forks in a loop may be nested as deep as the loop is long, so there is no recursion.
 fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
-    let (state, mut found, mut has_runs) = (ctx.state(), Vec::new(), false);
+    let (state, mut found, mut needs) = (ctx.state(), Vec::new(), Needs::One);
     // Each has the end of its path, whether it is around the branch, and whether an event has ended it.
     let mut todo = vec![(branch, usize::MAX, true, false)];
     while let Some((own, end, is_around, is_cut_off)) = todo.pop() {
@@ -356,26 +365,28 @@ fn last_says(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Vec<Say> {
             || (!state.forks_at(visit) && (visit.done.is_some() || sets(ctx, visit, name)))
         {
             let instead = said_for_task(ctx, &path[..=index], name).filter(|_| !is_around);
-            let says = says_at(ctx, visit, name).into_iter().chain(instead);
+            let says = Vec::from_iter(says_at(ctx, visit, name).into_iter().chain(instead));
             let has_deputy =
                 !is_around && path[index + 1..].iter().any(|it| is_deputy(ctx, it, name));
             // Her yes speaks for no approver either.
-            let is_cut_off =
-                is_cut_off || visit.decided.iter().any(|it| said::is_request(ctx, it, name));
+            let is_cut_off = is_cut_off
+                || visit.decided.iter().any(|it| said::is_request(ctx, it, name))
+                || says.iter().any(|it| it.rank == Rank::Undecided);
             found.extend(
-                says.chain((is_owed(ctx, visit, name) && !has_deputy).then_some(undecided))
+                says.into_iter()
+                    .chain((is_owed(ctx, visit, name) && !has_deputy).then_some(undecided))
                     .map(|it| (it, own, is_cut_off)),
             );
         } else {
             found.extend(has_missed(ctx, visit, name).then_some((undecided, own, is_cut_off)));
-            has_runs |= needs_all_runs(ctx.element(visit.element));
+            needs = needs.max(needs_of(ctx, own, visit, name));
             let all = visit.region.iter().flat_map(|it| &state.region(*it).branches);
             let replaced = Vec::from_iter(all.flat_map(|it| replaced_by(ctx, *it)));
             let is_cut_off = |it: LocalId| is_cut_off || replaced.contains(&it);
             todo.extend(inner.into_iter().map(|it| (it, usize::MAX, false, is_cut_off(it))));
         }
     }
-    settle(ctx, found, has_runs)
+    settle(ctx, found, needs)
 }
 
 /// The refusal that the script at the end of a path has written for a task which an event has ended.
@@ -388,16 +399,25 @@ fn said_for_task(ctx: &Ctx<'_>, path: &[Visit], name: &str) -> Option<Say> {
     .then_some(Say { rank: Rank::Refusal(Weight::Ends, true), value, at: script.gave })
 }
 
-/// False if a completion condition says how many are enough.
-fn needs_all_runs(element: &Element) -> bool {
-    let is_enough =
-        |it: &Repeat| matches!(it, Repeat::MultiInstance(it) if it.completion.is_some());
-    element.extras().repeat.as_ref().is_some_and(|it| !is_enough(it))
+/// What the runs of a visit need. A completion condition says how many approvals are enough, but it counts a run that
+/// has timed out like any other. So beside such a run, an approval is enough only if the condition asks for no more.
+fn needs_of(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, name: &str) -> Needs {
+    let Some(repeat) = &ctx.element(visit.element).extras().repeat else { return Needs::One };
+    let Repeat::MultiInstance(rules) = repeat else { return Needs::AllRuns };
+    let Some(condition) = &rules.completion else { return Needs::AllRuns };
+    let stored = |name: &str| ctx.state().variable(branch, name).cloned().unwrap_or(Value::Null);
+    let mut values = repetition::of_runs(1, 1, 0);
+    values.extend(names(ctx).iter().map(|it| (it.as_str().into(), stored(it))));
+    values.insert(DECISION.into(), APPROVE.into());
+    values.extend(bound_values(ctx, name, APPROVE).into_iter().map(|it| (name.into(), it)));
+    let is_enough = !ctx.model.has_bean_call(condition)
+        && evaluate::condition_with(ctx, branch, condition, &values) == Ok(true);
+    if is_enough { Needs::One } else { Needs::AwaitedRuns }
 }
 
 /// Each say comes with its branch, and whether an event has ended that. The approvals of some branches do not speak
 /// for an activity that an event has ended. Otherwise one say is enough for its run, but not for the others.
-fn settle(ctx: &Ctx<'_>, mut found: Vec<(Say, LocalId, bool)>, has_runs: bool) -> Vec<Say> {
+fn settle(ctx: &Ctx<'_>, mut found: Vec<(Say, LocalId, bool)>, needs: Needs) -> Vec<Say> {
     let is_undecided = |it: &(Say, LocalId, bool)| it.0.rank == Rank::Undecided;
     if found.iter().any(is_undecided) {
         found.retain(|it| !(it.2 && it.0.is_yes()));
@@ -405,7 +425,8 @@ fn settle(ctx: &Ctx<'_>, mut found: Vec<(Say, LocalId, bool)>, has_runs: bool) -
         let has_no_say = |own| {
             decided.iter().all(|it| way::are_apart(ctx.model.definition(), ctx.state(), *it, own))
         };
-        if has_runs && found.iter().any(|it| is_undecided(it) && has_no_say(it.1)) {
+        let is_needed = |is_cut_off| needs == Needs::AllRuns || (needs > Needs::One && is_cut_off);
+        if found.iter().any(|it| is_undecided(it) && is_needed(it.2) && has_no_say(it.1)) {
             found.retain(|it| !it.0.is_yes());
         }
     }

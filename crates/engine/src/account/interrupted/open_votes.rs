@@ -1,15 +1,18 @@
 //! A reject in a vote, and in any task a word that holds the request back, lasts until that person answers again or the
-//! task comes to its end. An event does neither.
+//! task comes to its end. An event does neither. Runs are a vote too.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{ElementIndex, ElementKind, Mode};
+use bpmn::{ElementIndex, ElementKind, Mode, Repeat};
 
-use crate::account::{called, choices};
+use super::{Interrupted, is_inside, visits_in};
+use crate::account::{called, choices, combined, way};
 use crate::approval::lost_refusals::{holds_back, refuses};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::UndoneBy;
+use crate::instance::{Instance, Visit};
+use crate::is_refusal;
 
 /// The people who are against, by the id of each node.
 type Objectors = BTreeMap<String, BTreeSet<String>>;
@@ -25,6 +28,34 @@ pub(super) fn has_objection(
     let mut objectors = Objectors::new();
     follow(ctx, node, (until, is_at_stake), &mut objectors);
     objectors.values().any(|it| !it.is_empty())
+}
+
+/// True if an event has ended runs, and the last word of a node in one of them is a reject. That may be only a word for
+/// the lines behind them, but those have not got it.
+pub(super) fn has_reject_in_runs(
+    ctx: &Ctx<'_>,
+    ended: &Interrupted<'_>,
+    node: ElementIndex,
+) -> bool {
+    let state = ctx.state();
+    let has_runs = |at: ElementIndex| {
+        matches!(ctx.element(at).extras().repeat, Some(Repeat::MultiInstance(_)))
+            && is_inside(ctx, at, ended.element)
+    };
+    if !ctx.model.around(node).any(has_runs) {
+        return false;
+    }
+    let ends_with_reject = |there: &Ctx<'_>| {
+        combined::decision_after(there, Instance::ROOT_BRANCH, usize::MAX).is_some_and(is_refusal)
+    };
+    let is_reject = |it: &Visit| match it.called.last() {
+        Some(child) => called::inside(ctx, *child, ends_with_reject) == Some(true),
+        None => state.decision_at(it).is_some_and(is_refusal),
+    };
+    let inside = visits_in(ctx, ended.region, ended.at);
+    let current = way::current(ctx.model.definition(), state, None);
+    let mut own = current.iter().map(|it| it.visit(state)).filter(|it| it.element == node);
+    own.any(|visit| is_reject(visit) && inside.iter().any(|it| std::ptr::eq(*it, visit)))
 }
 
 fn follow(

@@ -15,7 +15,7 @@ pub(crate) fn counters(state: &Instance, activity: LocalId, done: u32) -> Variab
     of_runs(total, made, done)
 }
 
-pub(super) fn of_runs(total: u32, made: u32, done: u32) -> Variables {
+pub(crate) fn of_runs(total: u32, made: u32, done: u32) -> Variables {
     let active = made.saturating_sub(done);
     let pairs = [
         ("nrOfInstances", total),
