@@ -28,6 +28,7 @@ mod approvers_changes;
 mod second_submits;
 mod spared;
 mod silence;
+mod timed_out;
 mod listened_copies;
 mod listened_results;
 mod standing_orders;
