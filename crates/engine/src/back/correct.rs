@@ -419,5 +419,6 @@ pub(super) fn tell(
         at: ctx.now,
     };
     ctx.emit(went);
-    reused.give(ctx, &[]);
+    // A finished instance is about to open again.
+    reused.give(ctx, &[Instance::ROOT_REGION]);
 }
