@@ -69,13 +69,16 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
 }
 
 /// The added approvers whose last word on the request that a branch has at a node is a refusal, here or in an earlier
-/// instance of this call. With `onReject="line"`, a reject is only a word for the lines of its round.
+/// instance of this process. With `onReject="line"`, a reject is only a word for the lines of its round.
 fn refusing(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Vec<AddedApprover> {
     let mut found = Vec::new();
     if crate::back::rules_of(ctx, node).on_reject == OnReject::Line {
         return found;
     }
-    for earlier in earlier_call::with_same_request(ctx, node).into_iter().rev() {
+    let mut instances = earlier_call::with_same_request(ctx, node);
+    instances.extend(earlier_call::other_calls::with_same_request(ctx, node));
+    instances.sort();
+    for earlier in instances {
         called::inside(ctx, earlier, |there| {
             if let Some(node) = earlier_call::same_node(ctx, node, there) {
                 follow_words(there, Instance::ROOT_BRANCH, node, &mut found);
@@ -166,7 +169,7 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 }
 
 /// True if a return from a node or from behind it has promised that since a revision, although the way was then walked
-/// again. A return out of a branch leaves no plan, so only the file tells what it was to do, as for a reject.
+/// again. A return that can't come straight back leaves no plan, so only the file tells what it was to do, as for a reject.
 pub(super) fn was_to_come_straight_back(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -174,9 +177,11 @@ pub(super) fn was_to_come_straight_back(
     since: u64,
 ) -> bool {
     let state = ctx.state();
-    let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let way = || state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    // The target may lie in a sub-process that has ended.
+    let inside = state.visits_in(way().filter_map(|it| it.region).collect());
     let promises = |from| crate::back::rules_of(ctx, from).back.resubmit == Resubmit::StraightBack;
-    way.filter(|it| it.gave >= since).any(|target| {
+    way().chain(inside.into_iter().map(|it| it.1)).filter(|it| it.gave >= since).any(|target| {
         ctx.model.around(node).any(|it| match &target.straight_back {
             Some(plan) => plan.between.iter().any(|visit| visit.element == it),
             None => state.last_return_over(it).is_some_and(|(from, at)| {

@@ -1,5 +1,6 @@
 //! A call that is made again starts another instance. That owes what people had asked for in the earlier ones.
 
+pub(crate) mod other_calls;
 mod same_item;
 
 use std::collections::BTreeSet;
@@ -8,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, Resubmit};
 use expr::Value;
 
-use crate::account::{called, choices, objections, rests};
+use crate::account::{called, calls, choices, objections, rests};
 use crate::back;
 use crate::ctx::Ctx;
 use crate::event::{InsertedStep, StepInserted};
@@ -249,13 +250,19 @@ fn failed(ctx: &Ctx<'_>) -> Option<Key> {
 }
 
 /// A called instance starts. It gets the temporary steps of the one before, except those whose approval stands
-/// and guards no value.
+/// and guards no value. If the list of a repeated call has changed, they follow their item.
 pub(crate) fn take_over_steps(ctx: &mut Ctx<'_>) {
-    let Earlier { mut instances, passed, .. } = Earlier::of(ctx).unwrap_or_default();
-    instances.splice(..0, failed(ctx));
+    let Earlier { instances, passed, .. } = Earlier::of(ctx).unwrap_or_default();
+    let (failed, undone) = (failed(ctx), instances.first().copied());
+    let of_item = calls::in_caller(ctx, same_item::calls).flatten().filter(|_| failed.is_none());
+    let is_undone = failed.or(undone).is_some() || of_item.is_some();
+    let sources = match of_item {
+        Some(runs) => Vec::from_iter(runs.into_values().filter_map(|it| it.last().copied())),
+        None => Vec::from_iter(failed.or(undone).or(passed)),
+    };
     let of = |there: &Ctx<'_>| {
         let is_void = |step: &&InsertedStep| {
-            !instances.is_empty() || !back::rules_of(there, step.element).guarded.is_empty()
+            is_undone || !back::rules_of(there, step.element).guarded.is_empty()
         };
         let taken = there.state().visits_that_stand().into_iter().flat_map(|it| &it.1.steps);
         let steps = taken.map(|it| &it.1).filter(is_void).chain(there.state().inserted().values());
@@ -264,8 +271,14 @@ pub(crate) fn take_over_steps(ctx: &mut Ctx<'_>) {
         };
         Vec::from_iter(steps.filter_map(here))
     };
-    let steps = instances.first().copied().or(passed).and_then(|it| called::inside(ctx, it, of));
-    for inserted in steps.unwrap_or_default() {
+    let steps = sources.into_iter().filter_map(|it| called::inside(ctx, it, of));
+    let steps = steps.flatten().collect();
+    insert(ctx, steps);
+}
+
+/// Inserts those steps that do not wait yet.
+fn insert(ctx: &mut Ctx<'_>, steps: Vec<InsertedStep>) {
+    for inserted in steps {
         if ctx.state().inserted().values().all(|it| *it != inserted) {
             let step = ctx.next_id();
             ctx.emit(StepInserted { step, inserted });
@@ -336,6 +349,19 @@ pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
     if !choices::is_guard(ctx, node) {
         return Earlier::of(ctx).unwrap_or_default().unchanged;
     }
+    let could_answer = |name: &str| objections::could_answer(ctx, node, name);
+    let mut found = all(ctx);
+    found.retain(|it| has_same_values(ctx, node, *it, could_answer));
+    found
+}
+
+/// True if the variables that count have the values that a node had in another instance.
+fn has_same_values(
+    ctx: &Ctx<'_>,
+    node: ElementIndex,
+    other: Key,
+    counts: impl Fn(&str) -> bool,
+) -> bool {
     let is_same = |there: &Ctx<'_>| {
         let [then, now] = [there, ctx].map(|it| it.state().variables());
         // A value that came with a reject has stayed in that instance.
@@ -349,15 +375,19 @@ pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
         };
         let mut differing = now.iter().filter(|it| then.get(it.0) != Some(it.1));
         !differing.any(|it| {
-            objections::could_answer(ctx, node, it.0)
+            counts(it.0)
                 && !is_as_rejected(it)
                 && !OUTCOME_VARIABLES.contains(&&**it.0)
                 && **it.0 != *DECISION
         })
     };
-    let mut found = all(ctx);
-    found.retain(|it| called::inside(ctx, *it, is_same) == Some(true));
-    found
+    called::inside(ctx, other, is_same) == Some(true)
+}
+
+/// True if somebody was given shared work at a node, here or in an instance of the same round.
+pub(super) fn was_given_shared_work(ctx: &Ctx<'_>, node: ElementIndex, person: &str) -> bool {
+    let read = |there: &Ctx<'_>, node| Some(there.state().was_given_shared_work(node, person));
+    ctx.state().was_given_shared_work(node, person) || Earlier::at(ctx, node, read).contains(&true)
 }
 
 /// True if something holds for one of the instances that have come to a node.

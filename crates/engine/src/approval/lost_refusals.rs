@@ -13,9 +13,12 @@ use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::element::repetition;
 use crate::event::{AssignedHow, BackKind, UndoneBy, VotePart};
-use crate::instance::{Instance, ItemState, Measure, Task, Transition, Visit, WorkItem};
+use crate::instance::{
+    AddedApprover, Instance, ItemState, Measure, Task, Transition, Visit, WorkItem,
+};
 use crate::key::LocalId;
 use crate::people::Opening;
+use crate::people::gaps::counts_everybody;
 use crate::{REJECT, RETURN, is_refusal};
 
 /// Picks the decisions at a node that count as an objection.
@@ -93,9 +96,11 @@ fn lost_at(
     objectors
 }
 
-/// The people whose places stay at a node even if they have left: their objection is lost, or their veto has no answer.
+/// The people whose places stay at a node even if they have left: their objection is lost, or their reject has no answer and
+/// the others can't do without them, because they have a veto or everybody counts.
 pub(crate) fn indispensable(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<String> {
-    let (state, veto) = (ctx.state(), &crate::back::rules_of(ctx, node).veto);
+    let (state, rules) = (ctx.state(), crate::back::rules_of(ctx, node));
+    let veto = if counts_everybody(rules) { &Veto::Everybody } else { &rules.veto };
     if !state.has_had_objection(node) && state.parent().is_none() {
         return BTreeSet::new();
     }
@@ -124,12 +129,15 @@ fn with_their_places(
 
 /// Gives a task that is about to open to those who have lost an objection there, or else to those whose place they had, if
 /// the rules still mean them. Where one decision is enough, nobody else is asked.
+///
+/// Work that nobody had claimed has no person to go back to. Whoever was given it is returned as an added approver, so
+/// that neither they nor its candidates decide alone.
 pub(super) fn hand_back(
     ctx: &Ctx<'_>,
     node: ElementIndex,
     rules: &Approval,
     mut draft: Task,
-) -> Task {
+) -> (Task, Vec<AddedApprover>) {
     let (mut people, counts) = (objectors_at(ctx, node), vote::counting_part(rules, &draft));
     // One run of a repeated activity is enough for each of them.
     people.retain(|person| {
@@ -147,7 +155,14 @@ pub(super) fn hand_back(
         let others = Vec::from_iter(deciding.copied().filter(|it| !own.contains(it)));
         others.into_iter().for_each(|id| draft.remove(id));
     }
-    draft
+    people
+        .retain(|person| !draft.items.values().any(|it| ctx.state().is_place_of(node, it, person)));
+    let outsiders = people.iter().filter_map(|person| {
+        let mut holders = ctx.state().in_same_place(node, person);
+        holders.find(|it| earlier_call::was_given_shared_work(ctx, node, it))
+    });
+    let added = outsiders.map(|it| AddedApprover::by_engine(it, vote::has_veto(rules, it), counts));
+    (draft, added.collect())
 }
 
 /// The work item of a part that a person has in a draft. They get one that they could claim, which is vacant if they

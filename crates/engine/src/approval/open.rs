@@ -61,8 +61,11 @@ pub(crate) fn open(
                     Some(_) if specs.is_empty() => Ok(nobody()),
                     _ => drafted(ctx, element, rules, data, &specs),
                 };
-                let named = named.map(|it| hand_back(ctx, element, rules, it));
-                named.and_then(|it| Ok((with_added(ctx, element, it, &added, data)?, Vec::new())))
+                named.and_then(|named| {
+                    let (named, outsiders) = hand_back(ctx, element, rules, named);
+                    let added = [added, outsiders].concat();
+                    Ok((with_added(ctx, element, named, &added, data)?, Vec::new()))
+                })
             }
             Err(why) => Err(why),
         },

@@ -71,6 +71,7 @@ pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Re
     crate::account::rules::inherit(ctx);
     approval::earlier_call::take_over_steps(ctx);
     begin(ctx, element, given);
+    approval::earlier_call::other_calls::take_over_refused_steps(ctx);
     if let Some(due) = acknowledge {
         approval::await_acknowledge(ctx, element, due);
     }

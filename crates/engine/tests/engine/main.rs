@@ -35,6 +35,7 @@ mod tied_branches;
 mod dropped_nodes;
 mod later_calls;
 mod left_out_approvers;
+mod left_out_people;
 mod guarded_results;
 mod calculated_fields;
 mod hidden_words;

@@ -135,6 +135,9 @@ impl Instance {
                 let covers = &mut self.account.seldom().covers;
                 covers.extend((!covers.contains(&cover)).then_some(cover));
             }
+        } else if matches!(to.how, AssignedHow::Reassigned | AssignedHow::Escalated) {
+            let given = people(&new).into_iter().filter(|it| !people(&old).contains(it));
+            self.account.seldom().people.outsiders.extend(given.map(|it| (site.1, it.to_owned())));
         }
         self.begin_cover(site, &new);
     }
@@ -168,11 +171,13 @@ impl Instance {
     }
 }
 
-/// The one person for whom a work item is meant, or to whom it is offered, and another is not.
+/// The person for whom a work item is meant, or those to whom it is offered.
+fn people(item: &WorkItem) -> Vec<&str> {
+    item.meant_for().map_or_else(|| holders(item).collect(), |it| vec![it])
+}
+
+/// The one of these whom another work item does not have.
 fn only_in<'w>(item: &'w WorkItem, other: &WorkItem) -> Option<&'w str> {
-    fn people(item: &WorkItem) -> Vec<&str> {
-        item.meant_for().map_or_else(|| holders(item).collect(), |it| vec![it])
-    }
     let (mut own, others) = (people(item), people(other));
     own.retain(|it| !others.contains(it));
     own.pop().filter(|_| own.is_empty())

@@ -29,6 +29,8 @@ pub(super) struct People {
     removals: Vec<(Site, u64, Option<VotePart>)>,
     /// Who has done work that was meant for the initiator, and where.
     stand_ins: BTreeSet<(ElementIndex, String)>,
+    /// Who was given work that several people shared, or a share in work, and where.
+    pub(super) outsiders: BTreeSet<(ElementIndex, String)>,
     /// The last visit of each node where people have had a say that does not stand, and when it was lost.
     lost_says: BTreeMap<ElementIndex, (u32, u64)>,
     /// The revision of the last vote at each node that was no refusal or return, and whose visit was undone.
@@ -37,7 +39,7 @@ pub(super) struct People {
     objections: BTreeSet<ElementIndex>,
     /// The last move of an administrator, if it led to a node that was not on the way.
     detour: Option<Detour>,
-    /// For each node, the node that has last undone it by a reject, or by a return out of its branch, and when.
+    /// For each node, the node that has last undone it by a reject or a return, and when.
     returns: BTreeMap<ElementIndex, (ElementIndex, u64)>,
     /// The open tasks and calls that the last retract has undone.
     retracted: Vec<LocalId>,
@@ -77,14 +79,35 @@ pub(crate) struct AddedApprover {
     pub(crate) until: u64,
 }
 
+impl AddedApprover {
+    /// One whom no person has added. They have a vote of their own.
+    pub(crate) fn by_engine(person: &str, has_veto: bool, part: VotePart) -> Self {
+        Self {
+            person: person.to_owned(),
+            added: Added { by: String::new(), depth: 1 },
+            has_veto,
+            part,
+            with: None,
+            is_before: false,
+            is_waived: false,
+            is_of_step_before: false,
+            is_retracted: false,
+            approved_at: None,
+            until: 0,
+        }
+    }
+}
+
 impl People {
     pub(super) fn renumber(&mut self, new: &Renumbering) {
         let keeps = |site: &mut Site| new.element(site.1).map(|node| site.1 = node).is_some();
         self.added.retain_mut(|it| keeps(&mut it.0));
         self.words.retain_mut(|it| keeps(&mut it.0));
         self.removals.retain_mut(|it| keeps(&mut it.0));
-        let stand_ins = std::mem::take(&mut self.stand_ins).into_iter();
-        self.stand_ins = stand_ins.filter_map(|(at, it)| Some((new.element(at)?, it))).collect();
+        for people in [&mut self.stand_ins, &mut self.outsiders] {
+            let old = std::mem::take(people).into_iter();
+            *people = old.filter_map(|(at, it)| Some((new.element(at)?, it))).collect();
+        }
         let says = self.lost_says.iter();
         self.lost_says = says.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
         let approvals = self.lost_approvals.iter();
@@ -143,7 +166,7 @@ impl Instance {
         self.people().is_some_and(|it| it.retracted.contains(&activity))
     }
 
-    /// The node that has last undone a node by a reject, or by a return out of its branch, and the revision of that.
+    /// The node that has last undone a node by a reject or a return, and the revision of that.
     pub(crate) fn last_return_over(&self, node: ElementIndex) -> Option<(ElementIndex, u64)> {
         self.people()?.returns.get(&node).copied()
     }
@@ -198,10 +221,7 @@ impl Instance {
         people.lost_says.extend(lost);
         people.lost_approvals.extend(approvals);
         people.retracted = retracted;
-        let target = went.path.iter().find(|it| it.is_target).map(|it| it.branch);
-        let leaves =
-            went.path.iter().any(|it| Some(it.element) == returned && Some(it.branch) != target);
-        if let Some(from) = went.from.filter(|_| leaves || went.kind == BackKind::Rejected) {
+        if let Some(from) = returned.or(went.from.filter(|_| went.kind == BackKind::Rejected)) {
             people.returns.extend(went.path.iter().map(|it| (it.element, (from, self.revision))));
         }
     }
@@ -279,6 +299,11 @@ impl Instance {
     /// True if somebody has ever done the work of the initiator at a node, however it came to them.
     pub(crate) fn has_done_her_work(&self, node: ElementIndex, person: &str) -> bool {
         self.people().is_some_and(|it| it.stand_ins.iter().any(|it| it.0 == node && it.1 == person))
+    }
+
+    /// True if somebody has got work at a node that did not go from one person to one other.
+    pub(crate) fn was_given_shared_work(&self, node: ElementIndex, person: &str) -> bool {
+        self.people().is_some_and(|it| it.outsiders.iter().any(|it| it.0 == node && it.1 == person))
     }
 
     fn people(&self) -> Option<&People> {

@@ -16,6 +16,7 @@ impl Instance {
     }
 
     /// The places beside an open run that stand for a place among earlier items. A round of a loop keeps its place.
+    /// If the earlier items are not known, any of the new ones can be that item.
     pub(crate) fn heirs_beside(
         &self,
         run: LocalId,
@@ -23,7 +24,13 @@ impl Instance {
         items: Option<&Value>,
     ) -> Vec<usize> {
         let plan = self.plan_of(run).filter(|it| it.total.is_some());
-        plan.map_or_else(|| vec![place], |plan| heirs(place, items, plan))
+        plan.map_or_else(
+            || vec![place],
+            |plan| match (items, &plan.items) {
+                (None, Some(Value::List(new))) => Vec::from_iter(0..new.len()),
+                _ => heirs(place, items, plan),
+            },
+        )
     }
 
     pub(super) fn enter_runs(&mut self, event: &ActivityEvent) {
