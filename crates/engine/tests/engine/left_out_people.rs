@@ -55,6 +55,7 @@ fn after_kim(people: &str, way: &str, word: &str) -> Family {
         {PAY}\nend no outcome=no rejected"
     );
     let mut family = Family::start(&process, IDLE);
+    family.caller("person lea groups=law; person leo groups=law; person kim");
     family.caller(&format!(
         "complete m user=mia; {way}; complete l user=kim decision={word}; complete b user=bob $amount=99; \
          complete m user=mia; complete b user=bob"
