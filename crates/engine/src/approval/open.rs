@@ -61,11 +61,7 @@ pub(crate) fn open(
                     Some(_) if specs.is_empty() => Ok(nobody()),
                     _ => drafted(ctx, element, rules, data, &specs),
                 };
-                named.and_then(|named| {
-                    let (named, outsiders) = hand_back(ctx, element, rules, named);
-                    let added = [added, outsiders].concat();
-                    Ok((with_added(ctx, element, named, &added, data)?, Vec::new()))
-                })
+                named.and_then(|it| Ok((with_added(ctx, element, it, &added, data)?, Vec::new())))
             }
             Err(why) => Err(why),
         },
@@ -127,16 +123,19 @@ fn nobody() -> Task {
     Task { items: BTreeMap::new(), units: Vec::new(), origin: TaskOrigin::Flow }
 }
 
-/// A new task, with the approvers who were added to an earlier one.
+/// A new task, with those who have lost an objection and the approvers who were added to an earlier one.
 fn with_added(
     ctx: &Ctx<'_>,
     element: ElementIndex,
-    mut draft: Task,
+    draft: Task,
     added: &[AddedApprover],
     data: &TaskData,
 ) -> Result<Task, CantFind> {
-    let added = &added_before::apart_from_the_only_one(ctx, element, &draft, added);
-    let joined = added_before::join(crate::back::rules_of(ctx, element), &mut draft, added, data);
+    let rules = crate::back::rules_of(ctx, element);
+    let (mut draft, outsiders) = hand_back(ctx, element, rules, draft);
+    let added = [added, &outsiders].concat();
+    let added = &added_before::apart_from_the_only_one(ctx, element, &draft, &added);
+    let joined = added_before::join(rules, &mut draft, added, data);
     let draft = seated(ctx, element, draft, joined);
     if !added.is_empty() && !draft.items.values().any(|it| it.is_pending()) {
         let people: Vec<&str> = added.iter().map(|it| it.person.as_str()).collect();
