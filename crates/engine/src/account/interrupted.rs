@@ -221,7 +221,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             || (is_paid
                 && (runs.any(is_refused) || objections::is_being_reworked(ctx, *node, it.at)))
             || is_owed_in_call(ctx, it, *node, is_paid)
-            || open_votes::has_objection(ctx, *node, it.at, reject_counts)
+            || open_votes::has_objection(ctx, *node, it.at, counts)
             || (counts && open_votes::has_reject_in_runs(ctx, it, *node))
             || (reject_counts
                 && (!objections::unanswered_at(ctx, *node).is_empty()

@@ -155,7 +155,7 @@ impl WorkFacts {
         Self {
             delegated_by: item.duties.last().map(|duty| duty.owner.clone()),
             substituted_from: item.substituted_from.clone(),
-            added_by: item.added.as_ref().map(|added| added.by.clone()),
+            added_by: item.added.as_ref().map(|it| it.by.clone()).filter(|it| !it.is_empty()),
             is_read: item.read_at.is_some(),
         }
     }

@@ -75,9 +75,8 @@ fn an_event_drops_no_reject_of_an_approver_who_guards_nothing() {
     let rejects = "complete a user=ann decision=reject;";
     let again = format!("{rejects} complete s user=ines");
     for (rules, acts, wanted) in [
-        (vote, rejects.to_owned(), LACKS),
-        (vote, "complete a user=ann;".to_owned(), "completed e"),
-        (&format!("{vote} +onReject=line"), rejects.to_owned(), "completed e"),
+        // One reject is no refusal of a vote, and the file has drawn what happens if that expires.
+        (vote, rejects.to_owned(), "completed e"),
         (returns, format!("{again};"), LACKS),
         (returns, format!("{again} $amount=5;"), "completed e"),
     ] {
