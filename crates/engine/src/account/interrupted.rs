@@ -13,7 +13,7 @@ mod unreached;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{Approval, Element, ElementIndex, ElementKind, OnReject, Throw, Timer, Trigger};
+use bpmn::{Approval, Element, ElementIndex, ElementKind, Mode, OnReject, Throw, Timer, Trigger};
 
 pub(super) use self::unreached::never_reached;
 use super::way::is_decision;
@@ -246,10 +246,11 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
     ahead.into_iter().filter(decides).filter(is_owed).filter(still_counts).collect()
 }
 
-/// True for a task with rules of approval whose reject is more than a word for its lines, or a call of such a task.
+/// True for a task with rules of approval whose reject is more than one vote or a word for its lines, or a call of such a task.
 fn has_final_rejects(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let is_such = |it: &Element| {
-        matches!(&it.kind, ElementKind::UserTask(task) if task.rules().on_reject != OnReject::Line)
+        matches!(&it.kind, ElementKind::UserTask(task) if task.rules().on_reject != OnReject::Line
+            && !matches!(task.rules().mode, Mode::Vote { .. }))
             && !is_clerks(it)
     };
     is_such(ctx.element(node)) || calls::has_below(ctx, ctx.model, node, is_such)
