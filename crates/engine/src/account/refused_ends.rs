@@ -4,7 +4,7 @@
 //! Other tokens go on, because a line behind the sub-process may read the decision, or the flow may
 //! come to it again. But no work goes out past that end, and the instance does not end as approved.
 
-use bpmn::{ElementIndex, ElementKind, EndEvent, OnReject, Repeat};
+use bpmn::{ElementIndex, ElementKind, EndEvent, FlowIndex, OnReject, Repeat};
 
 use super::{
     Point, called, calls, can_approve, elsewhere, open_work, refusals, still_to_come, way,
@@ -205,9 +205,15 @@ pub(super) fn has_one_beside(ctx: &Ctx<'_>) -> bool {
     standing(ctx).iter().any(|it| !it.is_main)
 }
 
-/// True if one stands in the flow of a scope.
-pub(crate) fn has_one_in(ctx: &Ctx<'_>, scope: LocalId) -> bool {
-    standing(ctx).iter().any(|it| it.is_main && ctx.state().scope_of(it.spot.branch) == scope)
+/// True if one stands in the flow of a scope, so that a join there need not go on. Lines behind a sub-process may overrule
+/// it, so there nothing but an end may follow the join.
+pub(crate) fn ends_join(ctx: &Ctx<'_>, join: ElementIndex, scope: LocalId) -> bool {
+    let (definition, source) = (ctx.model.definition(), ctx.element(join));
+    let is_plain_end = |it: &FlowIndex| matches!(&ctx.element(definition.flow(*it).target).kind, ElementKind::EndEvent(end) if end.throws.is_empty());
+    (source.parent.is_none() || source.outgoing.iter().all(is_plain_end))
+        && standing(ctx)
+            .iter()
+            .any(|it| it.is_main && ctx.state().scope_of(it.spot.branch) == scope)
 }
 
 /// The last token has ended. Does the same instead of an approval.

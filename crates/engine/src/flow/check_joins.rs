@@ -33,7 +33,7 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
 fn give_up_refused(ctx: &mut Ctx<'_>) -> bool {
     let is_over = |&(element, scope): &(ElementIndex, LocalId)| {
         matches!(ctx.element(element).kind, ElementKind::ParallelGateway)
-            && refused_ends::has_one_in(ctx, scope)
+            && refused_ends::ends_join(ctx, element, scope)
             && working(ctx.state(), scope).into_iter().all(|it| !ctx.model.is_main(it))
             && missing_flow(ctx, element, scope).is_some()
     };
@@ -94,7 +94,7 @@ fn raise_if_stuck(ctx: &mut Ctx<'_>, element: ElementIndex, scope: LocalId) {
     let waiting = join::waiting_at(ctx.state(), element, scope);
     let branches: Vec<LocalId> = waiting.iter().map(|(branch, _)| *branch).collect();
     let missing = missing_flow(ctx, element, scope);
-    let trouble = missing.filter(|_| !refused_ends::has_one_in(ctx, scope)).map(|flow| {
+    let trouble = missing.filter(|_| !refused_ends::ends_join(ctx, element, scope)).map(|flow| {
         let message = format!(
             "the join {} waits for flow {}, which nothing can come by any more; mend the model, or \
              end the instance",

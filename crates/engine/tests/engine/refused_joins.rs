@@ -1,5 +1,7 @@
 //! A rejected end takes a branch that a parallel join waits for. That is a refusal, and no fault of the file.
 
+use engine::IncidentCode;
+
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
 
@@ -44,4 +46,15 @@ fn a_line_behind_the_sub_process_can_lead_back() {
         "complete r user=ines; complete a user=ann; complete b user=bob; complete k user=kim",
     );
     assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn no_appeal_leaves_out_a_guard_behind_the_join() {
+    let process = inside("y")
+        .replace("and j -> pe", "and j -> g\nuser g who=cfo +guarded=amount -> pe")
+        + "\nxor y -> boss [= decisions.a = \"reject\"], pay default\nuser boss who=bo -> pay";
+    let mut family = Family::start(&process, IDLE);
+    family.caller(&ACTS.join("; "));
+    let incidents = family.members[0].instance.incidents();
+    assert_eq!(Vec::from_iter(incidents.values().map(|it| it.code)), [IncidentCode::StuckJoin]);
 }

@@ -189,20 +189,3 @@ fn a_late_word_takes_back_the_job_behind_a_complex_join() {
         assert_eq!(state == "pay", !stops, "{state}");
     }
 }
-
-#[test]
-fn no_new_value_passes_a_check_whose_error_would_lead_to_a_guard() {
-    let (guard, clerk) = ("user g who=cfo +guarded=amount", "user g assignee=kim");
-    for (task, change, wanted) in
-        [(guard, "$amount=9000", "b"), (guard, "$note=1", "pay"), (clerk, "$amount=9000", "pay")]
-    {
-        let process = format!(
-            "start s -> k\njob k pays=false -> b\nuser b who=bob +guarded=amount -> pay\n{PAY}
-            sub h event {{\nstart hs error=UP -> g\n{task} -> he\nend he outcome=checked\n}}"
-        );
-        let mut family = after(&process, IDLE, "complete-job k");
-        let printed = family.caller(&format!("complete b user=bob {change}"));
-        assert_eq!(printed.starts_with("! FIELD_NOT_ALLOWED"), wanted == "b", "{printed}");
-        assert_eq!(family.state(), wanted, "{task}: {change}");
-    }
-}

@@ -14,7 +14,7 @@ use super::results::has_later_visit;
 use super::stale::{Made, Stale, Values};
 use super::{Step, Walk, began_at, opened_after};
 use crate::account::choices::{self, LeftOut};
-use crate::account::{Point, calls, can_reach, reach_until, refusals, rests};
+use crate::account::{Point, calls, can_reach, refusals, rests};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -225,8 +225,7 @@ impl Walk<'_, '_> {
     }
 
     /// An element could have thrown something to its own events, or to those of the scopes around it. Out there, the
-    /// error of a worker counts only if it has a code, and the scope is a check (one without people or payments) or
-    /// the event leads to a guard of its own.
+    /// error of a worker counts only if it has a code, and the scope is a check: one without people or payments.
     pub(super) fn judge_thrown(&mut self, step: Step<'_>, cause: &Stale, is_drawn: bool) {
         let (ctx, element) = (self.ctx, step.visit.element);
         self.judge_exits(step, cause, |it| refusals::catches_thrown(ctx, it));
@@ -238,21 +237,19 @@ impl Walk<'_, '_> {
                     || calls::leads_to_payment(ctx, it)
             })
         };
+        let scopes =
+            Vec::from_iter(ctx.model.around(element).skip(1).filter(|it| is_drawn || is_check(it)));
+        let boundary = scopes.iter().flat_map(|it| &ctx.element(*it).boundary);
+        let all = scopes.iter().copied().map(Some).chain(is_drawn.then_some(None));
+        let starts = all.flat_map(|it| ctx.model.event_starts(it));
         let catches = |it: &Trigger| match it {
             Trigger::Error(error) => is_drawn || error.code.is_some(),
             Trigger::Escalation(_) => is_drawn,
             _ => false,
         };
-        let mut events = Vec::new();
-        for scope in ctx.model.around(element).skip(1).map(Some).chain([None]) {
-            let boundary = scope.iter().flat_map(|it| &ctx.element(*it).boundary);
-            let all = boundary.chain(ctx.model.event_starts(scope)).copied();
-            events.extend(all.filter(|event| {
-                triggers(ctx.element(*event)).iter().any(catches)
-                    && (is_drawn || scope.iter().any(is_check) || has_own_guard(ctx, *event))
-            }));
-        }
-        self.judge_events(step, cause, events);
+        let events =
+            boundary.chain(starts).filter(|it| triggers(ctx.element(**it)).iter().any(catches));
+        self.judge_events(step, cause, events.copied().collect());
     }
 
     /// The event sub-processes of the process itself may have started, if their conditions read a stale value. What a
@@ -314,17 +311,6 @@ impl Walk<'_, '_> {
             self.judge(step, Some(cause.unknown()), &left_out);
         }
     }
-}
-
-/// True if an event leads to a guard that no request comes to without an event.
-fn has_own_guard(ctx: &Ctx<'_>, event: ElementIndex) -> bool {
-    let definition = ctx.model.definition();
-    let ordinary = reach_until(definition, definition.start.map(Point::In), |at| {
-        let it = ctx.element(at.element());
-        it.is_event_sub_process() || matches!(it.kind, ElementKind::BoundaryEvent { .. })
-    });
-    let behind = reach_until(definition, [Point::In(event)], |it| ordinary.contains(&it));
-    behind.into_iter().any(|it| choices::is_guard(ctx, it.element()))
 }
 
 /// True if a job or a call has answered with a variable.
