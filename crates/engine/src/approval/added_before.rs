@@ -169,7 +169,7 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 }
 
 /// True if a return from a node or from behind it has promised that since a revision, although the way was then walked
-/// again. A return that can't come straight back leaves no plan, so only the file tells what it was to do, as for a reject.
+/// again. A return out of a branch leaves no plan, so only the file tells what it was to do, as for a reject.
 pub(super) fn was_to_come_straight_back(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -177,11 +177,9 @@ pub(super) fn was_to_come_straight_back(
     since: u64,
 ) -> bool {
     let state = ctx.state();
-    let way = || state.branches_around(branch).flat_map(|it| &state.branch(it).path);
-    // The target may lie in a sub-process that has ended.
-    let inside = state.visits_in(way().filter_map(|it| it.region).collect());
+    let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
     let promises = |from| crate::back::rules_of(ctx, from).back.resubmit == Resubmit::StraightBack;
-    way().chain(inside.into_iter().map(|it| it.1)).filter(|it| it.gave >= since).any(|target| {
+    way.filter(|it| it.gave >= since).any(|target| {
         ctx.model.around(node).any(|it| match &target.straight_back {
             Some(plan) => plan.between.iter().any(|visit| visit.element == it),
             None => state.last_return_over(it).is_some_and(|(from, at)| {

@@ -96,26 +96,6 @@ fn a_candidate_who_was_given_the_work_gets_it_back_alone() {
     assert_eq!(family.state(), "pay");
 }
 
-#[test]
-fn a_return_that_can_not_come_straight_back_keeps_its_added_approvers() {
-    let targets = [
-        "sub m -> a {\nstart ms -> t\nuser t who=mia -> me\nend me\n}",
-        "xor m -> t\n<userTask id='t' quorate:assignee='mia'><multiInstanceLoopCharacteristics>\
-         <loopCardinality>1</loopCardinality></multiInstanceLoopCharacteristics></userTask>\nflow t -> a",
-    ];
-    for target in targets {
-        for (rule, wanted) in [("back.resubmit=straight_back", true), ("", false)] {
-            let process = format!("start s -> m\n{target}\nuser a who=fin {rule} -> e\nend e");
-            let mut family = Family::start(&process, IDLE);
-            family.caller("complete t user=mia; add a user=fin who=law");
-            let printed = family.caller("return a user=fin to=t");
-            assert_eq!(printed.contains("STRAIGHT_BACK_NOT_POSSIBLE"), wanted, "{printed}");
-            family.caller("complete t user=mia");
-            assert_eq!(asked(&family, 0).contains("law"), wanted, "{target}");
-        }
-    }
-}
-
 /// The first call has been rejected, and Ines has sent the request on to another call of the same process.
 fn in_second_call(refusal: &str, change: &str) -> Family {
     let input =

@@ -39,7 +39,7 @@ pub(super) struct People {
     objections: BTreeSet<ElementIndex>,
     /// The last move of an administrator, if it led to a node that was not on the way.
     detour: Option<Detour>,
-    /// For each node, the node that has last undone it by a reject or a return, and when.
+    /// For each node, the node that has last undone it by a reject, or by a return out of its branch, and when.
     returns: BTreeMap<ElementIndex, (ElementIndex, u64)>,
     /// The open tasks and calls that the last retract has undone.
     retracted: Vec<LocalId>,
@@ -166,7 +166,7 @@ impl Instance {
         self.people().is_some_and(|it| it.retracted.contains(&activity))
     }
 
-    /// The node that has last undone a node by a reject or a return, and the revision of that.
+    /// The node that has last undone a node by a reject, or by a return out of its branch, and the revision of that.
     pub(crate) fn last_return_over(&self, node: ElementIndex) -> Option<(ElementIndex, u64)> {
         self.people()?.returns.get(&node).copied()
     }
@@ -221,7 +221,10 @@ impl Instance {
         people.lost_says.extend(lost);
         people.lost_approvals.extend(approvals);
         people.retracted = retracted;
-        if let Some(from) = returned.or(went.from.filter(|_| went.kind == BackKind::Rejected)) {
+        let target = went.path.iter().find(|it| it.is_target).map(|it| it.branch);
+        let leaves =
+            went.path.iter().any(|it| Some(it.element) == returned && Some(it.branch) != target);
+        if let Some(from) = went.from.filter(|_| leaves || went.kind == BackKind::Rejected) {
             people.returns.extend(went.path.iter().map(|it| (it.element, (from, self.revision))));
         }
     }
