@@ -246,6 +246,7 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
     });
     let events = Vec::from_iter(own.iter().map(|it| it.visit(state).element));
     let last = to.and_then(|it| last_of(ctx, it));
+    let may_have_timeout = way.iter().any(|it| timeouts::may_be_one(ctx, it.visit(state)));
     let timed_out = LazyCell::new(|| timeouts::before(ctx, last));
     let found = way.into_iter().flat_map(|spot| {
         let made = if Some(spot) == last { of_ended_calls(ctx, spot) } else { made_at(ctx, spot) };
@@ -262,6 +263,10 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
             it.is_before_event =
                 events.iter().any(|it| happens_to(ctx, *it, spot.visit(state).element));
             it.gave = spot.visit(state).gave;
+            // A timeout would change nothing for these, and a long loop has many of them.
+            if it.is_behind_round || it.is_beside || !may_have_timeout {
+                continue;
+            }
             it.is_before_timeout = timed_out.iter().any(|timeout| {
                 timeouts::is_apart_from(ctx, *timeout, spot)
                     || (*timeout == spot && it.is_before_timeout)

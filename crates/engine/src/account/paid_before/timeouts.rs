@@ -56,7 +56,21 @@ pub(super) fn before(ctx: &Ctx<'_>, to: Option<Spot>) -> Vec<Spot> {
                 && (lacks_answer || !is_chosen(ctx, (timeout, from), &later, step))
         })
     };
-    way.iter().copied().filter(counts).collect()
+    way.iter().copied().filter(|it| may_be_one(ctx, it.visit(state)) && counts(it)).collect()
+}
+
+/// True for a visit of a timer or a call, and for a task that its deadline has decided.
+pub(super) fn may_be_one(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let kind = &ctx.element(visit.element).kind;
+    is_timer(kind) || is_by_deadline(visit) || matches!(kind, ElementKind::CallActivity(_))
+}
+
+fn is_timer(kind: &ElementKind) -> bool {
+    triggers(kind).iter().any(|it| matches!(it, Trigger::Timer(_)))
+}
+
+fn is_by_deadline(visit: &Visit) -> bool {
+    visit.done.as_deref().is_some_and(|it| it.automatic == Some(Automatic::Deadline))
 }
 
 /// True if a timeout has not come before a visit on its own way.
@@ -77,17 +91,15 @@ fn ways_in_time(
 ) -> Vec<Option<Point>> {
     let visit = spot.visit(ctx.state());
     let (at, source) = (visit.element, ctx.element(visit.element));
-    let is_late = visit.done.as_deref().is_some_and(|it| {
-        it.automatic == Some(Automatic::Deadline)
-            && (lacks_answer || !it.decision.as_deref().is_none_or(crate::is_yes))
-    });
+    let is_yes = visit.done.iter().all(|it| it.decision.as_deref().is_none_or(crate::is_yes));
+    let is_late = is_by_deadline(visit) && (lacks_answer || !is_yes);
     let is_late_there =
         |it| called::inside(ctx, it, |it| before(it, None).is_empty()) == Some(false);
     if is_late || last_call(ctx, visit).is_some_and(is_late_there) {
         return vec![Some(Point::Out(at))];
     }
     match (&source.kind, source.parent) {
-        _ if !triggers(&source.kind).iter().any(|it| matches!(it, Trigger::Timer(_))) => Vec::new(),
+        _ if !is_timer(&source.kind) => Vec::new(),
         (ElementKind::BoundaryEvent { host, .. }, _) => vec![Some(Point::Out(*host))],
         (ElementKind::StartEvent(_), Some(own)) => vec![ctx.element(own).parent.map(Point::Out)],
         (ElementKind::CatchEvent(_), _) => rivals(ctx, spot, later).into_iter().map(Some).collect(),
