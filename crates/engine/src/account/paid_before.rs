@@ -17,7 +17,7 @@ use super::{
     waivers, way,
 };
 use crate::approval::valid_decisions;
-use crate::back::{Held, Spot};
+use crate::back::{Held, Spot, why_not_correct};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{Automatic, DebtKind, Fate, Waived};
@@ -177,7 +177,7 @@ pub(super) fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
     let next = source.outgoing.iter().map(|it| ctx.element(definition.flow(*it).target));
     // A correction to an end approves nothing.
     let without = match Vec::from_iter(next)[..] {
-        [it] if !matches!(it.kind, ElementKind::EndEvent(_)) => {
+        [it] if !matches!(it.kind, ElementKind::EndEvent(_)) && why_not_correct(it).is_none() => {
             format!("correct the instance to {}", it.id)
         }
         _ => "terminate the instance".to_owned(),

@@ -253,7 +253,7 @@ pub(super) fn why_not_manual(element: &Element) -> Option<&'static str> {
 }
 
 /// A correction can lead to every node where a business can be.
-fn why_not_correct(element: &Element) -> Option<&'static str> {
+pub(crate) fn why_not_correct(element: &Element) -> Option<&'static str> {
     match element.kind {
         _ if element.extras().is_for_compensation => Some("it is a compensation handler"),
         ElementKind::StartEvent(_) | ElementKind::BoundaryEvent { .. } => {

@@ -42,7 +42,7 @@ pub(crate) use ask_again::{
     ASKED_AGAIN, for_debt as ask_again, go_back_if_due, holds_up, is_asked_again, is_going_back,
     repeated_work, target as way_back_to, work_left_behind, would_pay_again,
 };
-pub(crate) use correct::{correct, reopen};
+pub(crate) use correct::{correct, reopen, why_not_correct};
 pub(crate) use end_instance::{
     conclude, finish_with, revoke, tell_caller, terminate, void_instance, withdraw,
 };

@@ -67,6 +67,14 @@ fn a_return_over_a_payment_stops_the_next_unless_it_was_refunded() {
 }
 
 #[test]
+fn the_advice_names_no_gateway_to_correct_to() {
+    let lines = "xor x -> b [= amount > 10], e default";
+    let mut family = approved(&format!("{CFO} -> pay\n{JOB} -> x\n{lines}\n{BOB}"), IDLE);
+    family.caller("complete-job pay; return b user=bob to=a; complete a user=cfo");
+    says(&family.state(), "to pay no more, terminate the instance");
+}
+
+#[test]
 fn a_waiver_holds_for_one_way_back() {
     let mut family = approved(&format!("{CFO} -> pay\n{JOB} -> b\n{BOB}"), IDLE);
     for _ in 0..2 {

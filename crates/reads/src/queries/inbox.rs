@@ -310,7 +310,8 @@ pub(super) fn task_of(model: &Model, key: Key, row: ItemRow) -> v1::Task {
         origin: origin_word(&row.origin).to_owned(),
         delegated_by: row.delegated_by,
         substituted_from: row.substituted_from,
-        added_by: row.added_by,
+        // It is empty if the engine has added them.
+        added_by: row.added_by.filter(|it| !it.is_empty()),
         has_draft: row.has_draft,
         read_at_ms: row.read_at.map(convert::millis),
         reminded_at_ms: row.reminded_at.map(convert::millis),
