@@ -70,15 +70,12 @@ pub(crate) fn still_owed(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> 
 
 /// The added approvers whose last word on the request that a branch has at a node is a refusal, here or in an earlier
 /// instance of this process. With `onReject="line"`, a reject is only a word for the lines of its round.
-fn refusing(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Vec<AddedApprover> {
+pub(super) fn refusing(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Vec<AddedApprover> {
     let mut found = Vec::new();
     if crate::back::rules_of(ctx, node).on_reject == OnReject::Line {
         return found;
     }
-    let mut instances = earlier_call::with_same_request(ctx, node);
-    instances.extend(earlier_call::other_calls::with_same_request(ctx, node));
-    instances.sort();
-    for earlier in instances {
+    for earlier in earlier_call::all_with_same_request(ctx, node) {
         called::inside(ctx, earlier, |there| {
             if let Some(node) = earlier_call::same_node(ctx, node, there) {
                 follow_words(there, Instance::ROOT_BRANCH, node, &mut found);

@@ -344,8 +344,30 @@ fn refusing_at(ctx: &Ctx<'_>, node: ElementIndex, newest_first: &[Key]) -> BTree
     found.unwrap_or_default()
 }
 
-/// The earlier instances in which a node had the request that it has now, newest first.
-pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
+/// The instances of this call and of others in which a node had the request that it has now, oldest first.
+pub(crate) fn all_with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
+    let mut all =
+        [with_same_request(ctx, node), other_calls::with_same_request(ctx, node)].concat();
+    all.sort();
+    all
+}
+
+/// True if a temporary step has rejected this request in one of them.
+pub(super) fn has_step_refused(ctx: &Ctx<'_>, step: &InsertedStep) -> bool {
+    let has_it = |there: &Ctx<'_>| {
+        there.state().inserted().iter().any(|(id, it)| {
+            there.state().account().has_step_refused(*id)
+                && it.users == step.users
+                && same_node(there, it.element, ctx) == Some(step.element)
+        })
+    };
+    all_with_same_request(ctx, step.element)
+        .into_iter()
+        .any(|it| called::inside(ctx, it, has_it) == Some(true))
+}
+
+/// Those of this call alone, newest first.
+fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
     if !choices::is_guard(ctx, node) {
         return Earlier::of(ctx).unwrap_or_default().unchanged;
     }

@@ -258,6 +258,9 @@ pub(super) fn was_objected_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> bo
     said.rfind(|it| it.undone.is_some() || is_on_path(it))
         .is_some_and(|it| objects(ctx, open.element, it))
         || objectors(ctx, task, objects).iter().any(|it| people.contains(it.as_str()))
+        || added_before::refusing(ctx, open.branch, open.element)
+            .iter()
+            .any(|it| people.contains(it.person.as_str()))
 }
 
 /// The pending work items that stand for a lost refusal. Other items stand in for an objector who has none, unless

@@ -154,7 +154,9 @@ pub(crate) fn remove_step(
     if inserted.by != operator.user && !is_admin(ctx, operator) {
         return Err(refused(operator, "has not inserted the step, and is not an administrator"));
     }
-    if ctx.state().account().has_step_refused(step) && !is_admin(ctx, operator) {
+    let has_refused = ctx.state().account().has_step_refused(step)
+        || super::earlier_call::has_step_refused(ctx, inserted);
+    if has_refused && !is_admin(ctx, operator) {
         let reason = "it has rejected, so only an administrator removes it".to_owned();
         return Err(Rejection::OperationNotPossible { operation: "remove_step", reason });
     }

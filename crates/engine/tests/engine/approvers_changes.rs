@@ -62,9 +62,11 @@ fn only_the_initiator_or_a_clerk_brings_a_new_request_at_an_earlier_task() {
 #[test]
 fn a_worker_makes_no_new_request_of_an_approvers_change() {
     let process = format!("q\nuser q who=mgr -> w\njob w -> m\n{VETO} -> pay");
-    for (theirs, wanted) in [("$count=9", "m"), ("", "pay")] {
+    for (hers, theirs, wanted) in
+        [("", "$count=9", "m"), ("", "", "pay"), ("$count=9", "$note=x", "pay")]
+    {
         let acts = format!(
-            "complete q user=mgr; complete-job w; {REJECTS}; complete s user=ines; \
+            "complete q user=mgr; complete-job w; {REJECTS}; complete s user=ines {hers}; \
              complete q user=mgr {theirs}; complete-job w $amount=900; complete m user=ann"
         );
         assert_eq!(after(&process, &acts), wanted);

@@ -23,6 +23,7 @@ mod mixed_results;
 mod paid_once_more;
 mod timed_out_payments;
 mod refused_joins;
+mod rejects_in_calls;
 mod same_request;
 mod approvers_changes;
 mod second_submits;

@@ -242,3 +242,63 @@ fn a_reminder_of_a_called_process_is_no_timeout() {
     family.child(&format!("{HOUR}; signal ok"));
     assert_eq!(family.state(), "rest");
 }
+
+#[test]
+fn a_callers_line_lacks_the_answer_that_has_not_come_in_its_call() {
+    let lines = "xor x -> e [= state = \"booked\"], again default\njob again pays=true -> e\nend e";
+    let clerk =
+        format!("{WAIT} -> e\nboundary t on=w duration=PT1H -> d\nuser d assignee=clerk -> e");
+    for (wait, acts, wanted) in [
+        (clerk.as_str(), "; complete d user=clerk", PAID),
+        (&clerk, "; complete d user=clerk $state=lost", "again"),
+        ("user w who=bob deadline=PT1H/pass -> e", "", PAID),
+    ] {
+        let caller = format!("pay\njob pay pays=true -> c\nCALL\nflow c -> x\n{lines}");
+        let mut family = approved(&caller, &format!("start s -> w\n{wait}\nend e"));
+        family.caller("complete-job pay");
+        family.child(&format!("{HOUR}{acts}"));
+        says(&family.state(), wanted);
+        assert_eq!(family.state().contains(PAID), wanted == PAID);
+    }
+}
+
+#[test]
+fn not_everybody_who_works_after_a_timeout_is_a_deputy() {
+    let lines = "xor x -> again [= state = \"lost\"], e default\nAGAIN -> e";
+    let inside = WAIT.replace(" w ", " r ");
+    for drawing in [
+        format!(
+            "{WAIT} -> x\nboundary t on=w duration=PT1H -> d\nuser d who=clerk -> again\n{lines}"
+        ),
+        format!(
+            "and w -> r, d\n{inside} -> m\nboundary t on=r duration=PT1H -> k\n{}\nflow k -> m
+            xor m -> j\nuser d who=clerk -> j\nand j -> x\n{lines}",
+            computes("k", "state", "\"lost\"")
+        ),
+        format!(
+            "and w -> r, t\n{inside} -> te\nend te outcome=te terminate
+            timer t duration=PT1H -> d\nuser d assignee=clerk -> again\nAGAIN -> e"
+        ),
+    ] {
+        let acts = format!("complete-job pay; {HOUR}; complete d user=clerk");
+        says(&after(&paid_around(&drawing, ""), &acts), PAID);
+    }
+}
+
+#[test]
+fn a_balance_is_free_behind_a_deputys_own_end_or_a_later_approver() {
+    let mut family = approved(
+        "pay\njob pay pays=true -> c\nCALL\nflow c -> x\nxor x -> rest [= amount > 10], e default
+        job rest pays=true -> e\nend e",
+        "start s -> a\nuser a who=ann -> e\nboundary t on=a duration=PT1H -> d\nuser d who=boss -> own
+        end e outcome=approved\nend own outcome=approved",
+    );
+    family.caller("complete-job pay");
+    family.child(&format!("{HOUR}; complete d user=boss"));
+    assert_eq!(family.state(), "rest");
+
+    let drawing = "user w who=mgr deadline=PT1H/pass -> d\nuser d who=cfo -> x
+        xor x -> e [= hold = true], again default\nAGAIN -> e";
+    let acts = format!("complete-job pay; {HOUR}; complete d user=cfo");
+    assert_eq!(after(&paid_around(drawing, ""), &acts), "again");
+}

@@ -43,8 +43,9 @@ fn new_values(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) ->
         let results = |all: &[Changed]| {
             BTreeSet::from_iter(all.iter().flat_map(|it| ctx.model.made_of(&it.name)))
         };
-        // A worker may have made anything of their change, unless that came with the reject.
-        let may_be_theirs = theirs.iter().any(|it| !came_with_reject(ctx.state(), node, &it.name));
+        // A worker may have made anything of their change, unless that came with the reject, or she has made one too.
+        let may_be_theirs = theirs.iter().any(|it| !came_with_reject(ctx.state(), node, &it.name))
+            && !others.iter().any(|it| it.is_by_initiator);
         let theirs = results(&theirs);
         let sources = others.into_iter().filter(|it| {
             it.is_by_initiator
@@ -139,14 +140,14 @@ pub(crate) fn outlasts_initiator(ctx: &Ctx<'_>, node: ElementIndex, at: u64) -> 
         || is_same_request(ctx, Instance::ROOT_BRANCH, node, at)
 }
 
-/// Who has refused the very request that a branch has at a node, here or in an earlier instance of this call. With
+/// Who has refused the very request that a branch has at a node, here or in an earlier instance of this process. With
 /// `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Refusers {
     if rules_of(ctx, node).on_reject == OnReject::Line {
         return None;
     }
     let (state, mut found) = (ctx.state(), None);
-    for earlier in earlier_call::with_same_request(ctx, node).into_iter().rev() {
+    for earlier in earlier_call::all_with_same_request(ctx, node) {
         called::inside(ctx, earlier, |there| refusers_in(ctx, node, there, &mut found));
     }
     // Nobody knows the item of a vote that was undone in an earlier one of these runs.

@@ -6,7 +6,9 @@ use expr::Value;
 
 use super::{children, is_thrown};
 use crate::account::interrupted::throws_of;
-use crate::account::{Point, by_people, called, can_approve, choices, reach_until, rests, way};
+use crate::account::{
+    Point, by_people, called, can_approve, can_reach, choices, reach_until, rests, way,
+};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
@@ -16,9 +18,14 @@ use crate::flow::signal::{is_interrupting, triggers};
 use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES, Visit};
 use crate::key::Key;
 
-/// The visits at which time has run out, if the step of another visit rests on that. Without one, those of the end, behind
-/// which a caller may do anything.
+/// The visits at which time has run out, if the step of another visit rests on that. Without one, all that a caller may
+/// make anything of.
 pub(super) fn before(ctx: &Ctx<'_>, to: Option<Spot>) -> Vec<Spot> {
+    find(ctx, to, to.is_none())
+}
+
+/// `is_missed` is true if a caller's lines lack an answer.
+fn find(ctx: &Ctx<'_>, to: Option<Spot>, is_missed: bool) -> Vec<Spot> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let mut way = way::current(definition, state, to.map(|it| it.branch));
     // An event may have handed a timeout on from another branch.
@@ -48,7 +55,7 @@ pub(super) fn before(ctx: &Ctx<'_>, to: Option<Spot>) -> Vec<Spot> {
                 to.is_none_or(|to| state.branches_around(to.branch).all(|it| it != spot.branch))
             }
         };
-        let lacks_answer = later.iter().any(|it| lacks_answer(ctx, it, step));
+        let lacks_answer = is_missed || later.iter().any(|it| lacks_answer(ctx, it, step));
         ways_in_time(ctx, *spot, &later, lacks_answer).into_iter().any(|from| {
             let is_answered = |it: &&Visit| from == Some(Point::Out(it.element));
             from.is_none_or(|it| may_leave_out(ctx, it, step))
@@ -82,7 +89,7 @@ pub(super) fn is_apart_from(ctx: &Ctx<'_>, timeout: Spot, other: Spot) -> bool {
 }
 
 /// The places from which the flow would have gone on if time had not run out at a visit. Empty if it has not, and None
-/// for the process as a whole. A deadline that approves leaves nothing open, unless an answer is missing.
+/// for the process as a whole. A deadline that approves leaves nothing open, unless an answer is missing and nobody has approved since.
 fn ways_in_time(
     ctx: &Ctx<'_>,
     spot: Spot,
@@ -92,9 +99,10 @@ fn ways_in_time(
     let visit = spot.visit(ctx.state());
     let (at, source) = (visit.element, ctx.element(visit.element));
     let is_yes = visit.done.iter().all(|it| it.decision.as_deref().is_none_or(crate::is_yes));
-    let is_late = is_by_deadline(visit) && (lacks_answer || !is_yes);
+    let is_open = || lacks_answer && !later.iter().any(|it| is_of_approvers(ctx, it));
+    let is_late = is_by_deadline(visit) && (!is_yes || is_open());
     let is_late_there =
-        |it| called::inside(ctx, it, |it| before(it, None).is_empty()) == Some(false);
+        |it| called::inside(ctx, it, |it| find(it, None, is_open()).is_empty()) == Some(false);
     if is_late || last_call(ctx, visit).is_some_and(is_late_there) {
         return vec![Some(Point::Out(at))];
     }
@@ -108,7 +116,7 @@ fn ways_in_time(
 }
 
 /// What could have come before a timer on the way: the other events of its gateway. Without a gateway it is only a pause,
-/// unless nobody has spoken since, and an event of a sub-process or an end beside it could have cut it off.
+/// unless nobody has approved since, and an event of a sub-process or an end beside it could have cut it off.
 fn rivals(ctx: &Ctx<'_>, spot: Spot, later: &[&Visit]) -> Vec<Point> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let timer = spot.visit(state).element;
@@ -119,7 +127,7 @@ fn rivals(ctx: &Ctx<'_>, spot: Spot, later: &[&Visit]) -> Vec<Point> {
     {
         return vec![Point::Out(race)];
     }
-    if later.iter().any(|it| is_of_people(ctx, it)) {
+    if later.iter().any(|it| is_of_approvers(ctx, it)) {
         return Vec::new();
     }
     let scopes = ctx.model.around(timer).skip(1);
@@ -157,7 +165,12 @@ fn is_chosen(
     later: &[&Visit],
     step: Option<ElementIndex>,
 ) -> bool {
-    let mut deputies = later.iter().filter(|it| is_of_people(ctx, it)).peekable();
+    let definition = ctx.model.definition();
+    let behind = can_reach(definition, [Point::Out(timeout.element)], None);
+    let mut deputies = later
+        .iter()
+        .filter(|it| behind.contains(&Point::In(it.element)) && is_of_people(ctx, it))
+        .peekable();
     if deputies.peek().is_none() {
         return false;
     }
@@ -170,19 +183,27 @@ fn is_chosen(
             && choices::read_at(ctx, it.element).any(|name| said.iter().any(|it| **it == **name))
             && may_leave_out(ctx, Point::Out(it.element), step)
     };
-    let ends =
-        later.iter().filter(|it| matches!(ctx.element(it.element).kind, ElementKind::EndEvent(_)));
-    let goal = step.or_else(|| ends.max_by_key(|it| it.gave).map(|it| it.element));
+    // An approver stands in for people, or has a choice. A missing confirmation is not theirs to approve.
+    let stands_in = |it: &&Visit| {
+        choices::is_approver(ctx, it.element)
+            && (in_time.is_some_and(|it| choices::asks_people(ctx, it.element()))
+                || may_leave_out(ctx, Point::Out(it.element), step))
+    };
+    let outcome = |at: ElementIndex| match &ctx.element(at).kind {
+        ElementKind::EndEvent(end) => Some(&end.outcome),
+        _ => None,
+    };
+    let end = later.iter().filter(|it| outcome(it.element).is_some()).max_by_key(|it| it.gave);
+    let is_goal = |at: ElementIndex| match step {
+        Some(step) => at == step,
+        None => end.is_none_or(|it| outcome(it.element) == outcome(at)),
+    };
     let is_event = |it: Point| {
         it == Point::In(timeout.element)
             || matches!(ctx.element(it.element()).kind, ElementKind::BoundaryEvent { .. })
     };
-    (step.is_none()
-        || deputies.any(|it| choices::is_approver(ctx, it.element))
-        || later.iter().any(is_their_choice))
-        && goal.is_none_or(|it| {
-            reach_until(ctx.model.definition(), in_time, is_event).contains(&Point::In(it))
-        })
+    (step.is_none() || deputies.any(stands_in) || later.iter().any(is_their_choice))
+        && reach_until(definition, in_time, is_event).into_iter().any(|it| is_goal(it.element()))
 }
 
 /// True if a visit could have left a step out, and has taken its default line while a variable that its lines read had no
@@ -207,6 +228,10 @@ fn is_of_people(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     };
     (!visit.decided.is_empty() && choices::is_asking(ctx.element(visit.element)))
         || visit.called.iter().any(|it| called::inside(ctx, *it, has_people) == Some(true))
+}
+
+fn is_of_approvers(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    choices::is_approver(ctx, visit.element) && is_of_people(ctx, visit)
 }
 
 /// The newest instance that a visit has called, even if that still runs or has failed.

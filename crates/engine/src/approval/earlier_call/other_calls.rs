@@ -1,5 +1,5 @@
-//! Several call activities may start the same process. An added approver or a temporary step that has rejected in one
-//! of them is owed in the next, if that puts the same request to the same people.
+//! Several call activities may start the same process. A reject in one of them holds in the
+//! next, if that puts the same request to the same people.
 
 use bpmn::ElementIndex;
 
@@ -28,7 +28,7 @@ fn all(ctx: &Ctx<'_>) -> Vec<Key> {
 }
 
 /// Those of these instances in which a node had the request and the people that it has now.
-pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
+pub(super) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
     let counts = |name: &str| {
         let mut read = ctx.model.asks_at(node).flat_map(|it| ctx.model.read_by(it));
         read.any(|it| **it == *name)
@@ -52,8 +52,7 @@ pub(crate) fn take_over_refused_steps(ctx: &mut Ctx<'_>) {
         let refused = steps.filter(|it| state.account().has_step_refused(*it.0));
         Vec::from_iter(refused.filter_map(|(_, step)| {
             let element = same_node(there, step.element, ctx)?;
-            let own = super::with_same_request(ctx, element);
-            let last = own.into_iter().chain(with_same_request(ctx, element)).max()?;
+            let last = super::all_with_same_request(ctx, element).pop()?;
             (last == state.key()).then(|| InsertedStep { element, ..step.clone() })
         }))
     };
