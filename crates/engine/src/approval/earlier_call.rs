@@ -345,29 +345,33 @@ fn refusing_at(ctx: &Ctx<'_>, node: ElementIndex, newest_first: &[Key]) -> BTree
 }
 
 /// The instances of this call and of others in which a node had the request that it has now, oldest first.
-pub(crate) fn all_with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
+pub(super) fn all_with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
     let mut all =
         [with_same_request(ctx, node), other_calls::with_same_request(ctx, node)].concat();
     all.sort();
     all
 }
 
-/// True if a temporary step has rejected this request in one of them.
+/// True if the last word of a temporary step in them is a reject.
 pub(super) fn has_step_refused(ctx: &Ctx<'_>, step: &InsertedStep) -> bool {
-    let has_it = |there: &Ctx<'_>| {
-        there.state().inserted().iter().any(|(id, it)| {
-            there.state().account().has_step_refused(*id)
-                && it.users == step.users
-                && same_node(there, it.element, ctx) == Some(step.element)
-        })
+    let last_word = |there: &Ctx<'_>| {
+        let state = there.state();
+        let is_it = |it: &InsertedStep| {
+            it.users == step.users && same_node(there, it.element, ctx) == Some(step.element)
+        };
+        let has_refused = state
+            .inserted()
+            .iter()
+            .any(|it| state.account().has_step_refused(*it.0) && is_it(it.1));
+        let mut taken = state.visits_that_stand().into_iter().flat_map(|it| &it.1.steps);
+        (has_refused || taken.any(|it| is_it(&it.1))).then_some(has_refused)
     };
-    all_with_same_request(ctx, step.element)
-        .into_iter()
-        .any(|it| called::inside(ctx, it, has_it) == Some(true))
+    let mut all = all_with_same_request(ctx, step.element).into_iter().rev();
+    all.find_map(|it| called::inside(ctx, it, last_word)?) == Some(true)
 }
 
 /// Those of this call alone, newest first.
-fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
+pub(crate) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
     if !choices::is_guard(ctx, node) {
         return Earlier::of(ctx).unwrap_or_default().unchanged;
     }

@@ -35,18 +35,14 @@ fn only_an_administrator_removes_a_temporary_step_that_has_rejected() {
 }
 
 #[test]
-fn another_call_activity_waits_for_the_veto() {
-    let caller = format!(
-        "start s -> c\nCALL\nflow c -> x\nxor x -> r [= calledOutcomeClass = \"rejected\"], pay default
-        user r assignee=ines -> d\nflow d -> pay\n{PAY}
-        <callActivity id='d'><extensionElements><zeebe:calledElement processId='child'/></extensionElements></callActivity>"
-    );
-    for (veto, wanted) in [("+veto=cfo", "d"), ("", "pay")] {
-        let called = format!("start s -> m\nuser m who=ann,cfo {veto} +guarded=amount -> e\nend e");
-        let mut family = Family::start(&caller, &called);
-        family.child("complete m user=cfo decision=reject");
-        family.caller("complete r user=ines");
-        family.child("complete m user=ann");
-        assert_eq!(family.state(), wanted);
-    }
+fn a_reject_that_was_overruled_holds_up_no_other_call_activity() {
+    let caller = "start s -> c\nCALL\nflow c -> x\nxor x -> r [= calledOutcomeClass = \"rejected\"], d default
+        user r who=boss -> d\nflow d -> e\nend e
+        <callActivity id='d'><extensionElements><zeebe:calledElement processId='child'/></extensionElements></callActivity>";
+    let called = "start s -> m\nuser m who=mia deadline=PT1H/pass -> e\nend e";
+    let mut family = Family::start(caller, called);
+    family.child("complete m user=mia decision=reject");
+    family.caller("complete r user=boss");
+    family.child("wait 3600000");
+    assert_eq!(family.state(), "completed e");
 }

@@ -220,6 +220,11 @@ fn a_balance_is_free_behind_an_answer_or_a_deputys_approval() {
         ("events w -> ok, t\ncatch ok signal=ok -> x\ncatch t duration=PT1H -> w", "; signal ok"),
         ("timer w duration=PT1H -> x", ""),
         (
+            "sub w -> x {\nstart ws -> r\nuser r who=bob -> we\nend we\n}
+            boundary t on=w duration=PT1H -> d\nuser d who=dep -> again",
+            "; complete d user=dep",
+        ),
+        (
             "user w who=bob -> x\nboundary t on=w duration=PT1H -> d\nuser d who=dep -> x",
             "; complete d user=dep",
         ),
@@ -279,6 +284,9 @@ fn not_everybody_who_works_after_a_timeout_is_a_deputy() {
             "and w -> r, t\n{inside} -> te\nend te outcome=te terminate
             timer t duration=PT1H -> d\nuser d assignee=clerk -> again\nAGAIN -> e"
         ),
+        "and w -> r, d\nuser r who=bob deadline=PT1H/pass -> j\nuser d who=clerk -> j\nand j -> x
+        xor x -> e [= confirmed = true], again default\nAGAIN -> e"
+            .to_owned(),
     ] {
         let acts = format!("complete-job pay; {HOUR}; complete d user=clerk");
         says(&after(&paid_around(&drawing, ""), &acts), PAID);

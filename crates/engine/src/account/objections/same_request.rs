@@ -140,14 +140,14 @@ pub(crate) fn outlasts_initiator(ctx: &Ctx<'_>, node: ElementIndex, at: u64) -> 
         || is_same_request(ctx, Instance::ROOT_BRANCH, node, at)
 }
 
-/// Who has refused the very request that a branch has at a node, here or in an earlier instance of this process. With
+/// Who has refused the very request that a branch has at a node, here or in an earlier instance of this call. With
 /// `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Refusers {
     if rules_of(ctx, node).on_reject == OnReject::Line {
         return None;
     }
     let (state, mut found) = (ctx.state(), None);
-    for earlier in earlier_call::all_with_same_request(ctx, node) {
+    for earlier in earlier_call::with_same_request(ctx, node).into_iter().rev() {
         called::inside(ctx, earlier, |there| refusers_in(ctx, node, there, &mut found));
     }
     // Nobody knows the item of a vote that was undone in an earlier one of these runs.

@@ -99,7 +99,8 @@ fn ways_in_time(
     let visit = spot.visit(ctx.state());
     let (at, source) = (visit.element, ctx.element(visit.element));
     let is_yes = visit.done.iter().all(|it| it.decision.as_deref().is_none_or(crate::is_yes));
-    let is_open = || lacks_answer && !later.iter().any(|it| is_of_approvers(ctx, it));
+    let is_open =
+        || lacks_answer && !deputies(ctx, visit, later).any(|it| is_of_approvers(ctx, it));
     let is_late = is_by_deadline(visit) && (!is_yes || is_open());
     let is_late_there =
         |it| called::inside(ctx, it, |it| find(it, None, is_open()).is_empty()) == Some(false);
@@ -127,7 +128,7 @@ fn rivals(ctx: &Ctx<'_>, spot: Spot, later: &[&Visit]) -> Vec<Point> {
     {
         return vec![Point::Out(race)];
     }
-    if later.iter().any(|it| is_of_approvers(ctx, it)) {
+    if deputies(ctx, spot.visit(state), later).any(|it| is_of_approvers(ctx, it)) {
         return Vec::new();
     }
     let scopes = ctx.model.around(timer).skip(1);
@@ -166,12 +167,8 @@ fn is_chosen(
     step: Option<ElementIndex>,
 ) -> bool {
     let definition = ctx.model.definition();
-    let behind = can_reach(definition, [Point::Out(timeout.element)], None);
-    let mut deputies = later
-        .iter()
-        .filter(|it| behind.contains(&Point::In(it.element)) && is_of_people(ctx, it))
-        .peekable();
-    if deputies.peek().is_none() {
+    let deputies = Vec::from_iter(deputies(ctx, timeout, later));
+    if deputies.is_empty() {
         return false;
     }
     let changed = rests::changed(ctx.state(), Instance::ROOT_BRANCH, timeout.gave, 0).into_iter();
@@ -184,11 +181,14 @@ fn is_chosen(
             && may_leave_out(ctx, Point::Out(it.element), step)
     };
     // An approver stands in for people, or has a choice. A missing confirmation is not theirs to approve.
-    let stands_in = |it: &&Visit| {
-        choices::is_approver(ctx, it.element)
-            && (in_time.is_some_and(|it| choices::asks_people(ctx, it.element()))
-                || may_leave_out(ctx, Point::Out(it.element), step))
+    let has_people = |wait: Point| {
+        choices::all(ctx)
+            .any(|it| is_around(ctx, wait.element(), it) && choices::asks_people(ctx, it))
     };
+    let has_approved = deputies.iter().any(|it| {
+        is_of_approvers(ctx, it)
+            && (in_time.is_some_and(has_people) || may_leave_out(ctx, Point::Out(it.element), step))
+    });
     let outcome = |at: ElementIndex| match &ctx.element(at).kind {
         ElementKind::EndEvent(end) => Some(&end.outcome),
         _ => None,
@@ -196,13 +196,15 @@ fn is_chosen(
     let end = later.iter().filter(|it| outcome(it.element).is_some()).max_by_key(|it| it.gave);
     let is_goal = |at: ElementIndex| match step {
         Some(step) => at == step,
-        None => end.is_none_or(|it| outcome(it.element) == outcome(at)),
+        None => end.is_none_or(|it| {
+            it.element == at || (has_approved && outcome(it.element) == outcome(at))
+        }),
     };
     let is_event = |it: Point| {
         it == Point::In(timeout.element)
             || matches!(ctx.element(it.element()).kind, ElementKind::BoundaryEvent { .. })
     };
-    (step.is_none() || deputies.any(stands_in) || later.iter().any(is_their_choice))
+    (step.is_none() || has_approved || later.iter().any(is_their_choice))
         && reach_until(definition, in_time, is_event).into_iter().any(|it| is_goal(it.element()))
 }
 
@@ -221,17 +223,30 @@ fn may_leave_out(ctx: &Ctx<'_>, from: Point, step: Option<ElementIndex>) -> bool
     step.is_none() || can_approve(ctx.model.definition(), from, step)
 }
 
-/// True if people have decided at a visit or in its call, and have not only paid.
-fn is_of_people(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let has_people = |there: &Ctx<'_>| {
-        there.state().visits_that_stand().iter().any(|it| is_of_people(there, it.1))
-    };
-    (!visit.decided.is_empty() && choices::is_asking(ctx.element(visit.element)))
-        || visit.called.iter().any(|it| called::inside(ctx, *it, has_people) == Some(true))
+/// Those of the later visits to which the way of a timeout has led, and at which people have done more than pay.
+fn deputies<'v>(
+    ctx: &Ctx<'_>,
+    timeout: &Visit,
+    later: &[&'v Visit],
+) -> impl Iterator<Item = &'v Visit> {
+    let behind = can_reach(ctx.model.definition(), [Point::Out(timeout.element)], None);
+    let is_asking = |ctx: &Ctx<'_>, at| choices::is_asking(ctx.element(at));
+    later.iter().copied().filter(move |it| {
+        behind.contains(&Point::In(it.element)) && has_decided(ctx, it, is_asking)
+    })
 }
 
 fn is_of_approvers(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    choices::is_approver(ctx, visit.element) && is_of_people(ctx, visit)
+    has_decided(ctx, visit, choices::is_approver)
+}
+
+/// True if people have decided such a task at a visit, or in its call.
+fn has_decided(ctx: &Ctx<'_>, visit: &Visit, is_such: fn(&Ctx<'_>, ElementIndex) -> bool) -> bool {
+    let in_call = |there: &Ctx<'_>| {
+        there.state().visits_that_stand().iter().any(|it| has_decided(there, it.1, is_such))
+    };
+    (!visit.decided.is_empty() && is_such(ctx, visit.element))
+        || visit.called.iter().any(|it| called::inside(ctx, *it, in_call) == Some(true))
 }
 
 /// The newest instance that a visit has called, even if that still runs or has failed.

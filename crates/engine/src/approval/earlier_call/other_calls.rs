@@ -1,5 +1,5 @@
-//! Several call activities may start the same process. A reject in one of them holds in the
-//! next, if that puts the same request to the same people.
+//! Several call activities may start the same process. An added approver or a temporary step that has rejected in one
+//! of them is owed in the next, if that puts the same request to the same people.
 
 use bpmn::ElementIndex;
 
