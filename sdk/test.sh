@@ -32,10 +32,8 @@ for script in "$sdk"/*/test.sh; do
     part "$script" >"$scratch/${#started[@]}.log" 2>&1 &
     started+=($!)
 done
-for number in "${!started[@]}"; do
-    wait "${started[number]}" || status=1
-    cat "$scratch/$number.log"
-done
+for job in "${started[@]}"; do wait "$job" || status=1; done
+for number in "${!started[@]}"; do cat "$scratch/$number.log"; done
 mapfile -t players < <(find -L "$QUORATE_PLAYERS" -maxdepth 1 -type f -executable | sort)
 ((${#players[@]} == 0)) || part python3 "$sdk/tests/drive.py" "${players[@]}" || status=1
 exit "$status"
