@@ -169,3 +169,30 @@ test('a step that pays can say what tells its instalments apart', async t => {
   const written = /quorate:paysFor="due"/;
   await until('the file names it', async () => written.test(await savedFile(server, page, 'payment-request')));
 });
+
+test('a payment that could repeat another has a finding until it names its part', async t => {
+  const server = await company();
+  const balance = '<userTask id="rest" name="Balance" quorate:assignee="dora" quorate:pays="true" quorate:skipExpression="${settled}"/>';
+  const file = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:quorate="https://quorate.dev/bpmn" targetNamespace="t">
+    <process id="two" name="Two payments" isExecutable="true">
+      <startEvent id="s"/><sequenceFlow id="f1" sourceRef="s" targetRef="first"/>
+      <userTask id="first" name="Deposit" quorate:assignee="dora" quorate:pays="true"/>
+      <sequenceFlow id="f2" sourceRef="first" targetRef="rest"/>
+      ${balance}
+      <sequenceFlow id="f3" sourceRef="rest" targetRef="e"/><endEvent id="e" quorate:outcome="paid"/>
+    </process></definitions>`;
+  await makeDraft(server, 'two', file);
+  const page = await server.open(t, '/designer/two/flow', { user: 'dora' });
+  await page.click('[data-id=rest]');
+  const finding = page.getByText('It stops if “Deposit” has paid').first();
+  await finding.waitFor();
+  await look(page, 'second-payment');
+  await button(page, 'Add to: Payment').click();
+  await page.getByRole('menuitem', { name: 'Part' }).click();
+  await page.getByRole('button', { name: /^Part/ }).click();
+  await page.keyboard.type('balance');
+  await page.keyboard.press('Enter');
+  await sees(page, 'It pays the balance');
+  await finding.waitFor({ state: 'hidden' });
+  await until('the file names it', async () => /quorate:paysPart="balance"/.test(await savedFile(server, page, 'two')));
+});

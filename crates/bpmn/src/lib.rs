@@ -17,7 +17,7 @@
 //! | `adHocSubProcess` | `activeElements` |
 //! | `callActivity` | `propagateAllParentVariables`, `propagateAllChildVariables` |
 //! | `multiInstanceLoopCharacteristics` | `outputCollection`, `outputElement` |
-//! | a step that does work | `pays`, `paysFor` |
+//! | a step that does work | `pays`, `paysFor`, `paysPart` |
 //! | `dataObject` | `default` |
 //!
 //! The elements `approval`, `return`, `deadline`, `copy` and `policies` become [`Approval`] and

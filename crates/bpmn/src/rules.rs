@@ -124,7 +124,7 @@ xml::rules! {
     APPROVAL_WORD_UNKNOWN Error "approval-word-unknown" "An attribute of approval rules or policies has an unknown value, or its value is missing."
     NUMBER_RULE_INVALID Error "number-rule-invalid" "The rule for request numbers does not end with a counter, has an unknown part or sign, or is too long."
     RULE_INVALID Error "rule-invalid" "A rule for requests lacks its id, its kind or its people, or has something that its kind does not take."
-    PAYMENT_INVALID Error "payment-invalid" "`pays` is on an element that does no work, or `paysFor` is on a step that does not pay, or is no list of variables."
+    PAYMENT_INVALID Error "payment-invalid" "`pays` is on an element that does no work, `paysFor` or `paysPart` is on a step that does not pay, `paysFor` is no list of variables, or `paysPart` is no name."
     APPROVAL_NODE_UNKNOWN Error "approval-node-unknown" "Approval rules name a node that is not in the process."
     APPROVAL_NODE_NOT_MANUAL Error "approval-node-not-manual" "Approval rules name a node that is no user task."
     APPROVAL_NODE_NOT_UPSTREAM Error "approval-node-not-upstream" "Approval rules name a node from which no path leads to the task."

@@ -9,13 +9,15 @@ import { wordsOfCondition } from '../condition';
 import type { Attributes, Card, Process } from '../file/cards';
 import { useCompanyRules } from '../proof/company-rules';
 import { RuleVerdict } from '../proof/verdict';
-import { say } from '../sentence';
+import { say, Typed } from '../sentence';
 import { fieldChooser, subjectsOf } from './names';
-import { isTrue, listOf, oneOf, rareList, type Line, type Section, type Sheet, type Spot, type Wanted } from './sheet';
+import { isTrue, listOf, oneOf, rare, rareList } from './sheet';
+import type { Line, Section, Sheet, Spot, Wanted } from './sheet';
 
 const RULE = 'quorate:rule';
 const PAYS = 'quorate:pays';
 const PAYS_FOR = 'quorate:paysFor';
+const PAYS_PART = 'quorate:paysPart';
 
 /** A rule reads no decision. */
 const askable = (process: Process) => subjectsOf(process).filter(it => !/^decisions?(\.|$)/.test(it.name));
@@ -107,8 +109,9 @@ export function paymentSections({ own, card, process }: Sheet): Section[] {
   if (!['ask', 'auto', 'send', 'call'].includes(kind) && !own.has(PAYS)) return [];
   const goesOut = kind === 'auto' || kind === 'send';
   const title = t('Payment', '付款');
-  // Only a step that pays has instalments.
-  const spot: Spot = { ...own, set: it => own.set(it[PAYS] === 'true' ? it : { ...it, [PAYS_FOR]: undefined }) };
+  // Only a step that pays has instalments or a part.
+  const noPurpose = { [PAYS_FOR]: undefined, [PAYS_PART]: undefined };
+  const spot: Spot = { ...own, set: it => own.set(it[PAYS] === 'true' ? it : { ...it, ...noPurpose }) };
   const word = oneOf(spot, PAYS, title, [
     goesOut
       ? ['', t('may pay, so it waits for the rules', '可能付款，须先满足规则')]
@@ -121,9 +124,17 @@ export function paymentSections({ own, card, process }: Sheet): Section[] {
   const lines: Line[] = [
     { topic: title, says: say('This step {0}', '这个环节{0}', word), isUsual: !own.get(PAYS), isRare: true },
   ];
-  if (isTrue(own.get(PAYS)) || own.has(PAYS_FOR)) {
+  if (isTrue(own.get(PAYS)) || own.has(PAYS_FOR) || own.has(PAYS_PART)) {
     const fields = { ...fieldChooser(process), none: t('request', '申请') };
+    const part = (label: string) =>
+      Typed({
+        label,
+        none: t('whole amount', '全部款项'),
+        value: own.get(PAYS_PART),
+        onChange: it => own.set({ [PAYS_PART]: it.trim() || undefined }),
+      });
     lines.push(
+      rare(own, PAYS_PART, t('Part', '款项'), ['It pays the {0}', '支付的是{0}'], part),
       rareList(own, PAYS_FOR, t('Instalments', '分期付款'), ['It pays once for each {0}', '每个{0}只付款一次'], fields),
     );
   }

@@ -196,6 +196,8 @@ pub struct Extras {
     pub pays: Option<bool>,
     /// The variables, or their members, that tell one of its payments from the next (`quorate:paysFor`).
     pub pays_for: Vec<String>,
+    /// The name that tells its payments from those of other steps (`quorate:paysPart`).
+    pub pays_part: Option<String>,
 }
 
 /// How an activity runs several times.
@@ -370,6 +372,7 @@ impl Extras {
         compensated_by: None,
         pays: None,
         pays_for: Vec::new(),
+        pays_part: None,
     };
 }
 

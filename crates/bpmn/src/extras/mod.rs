@@ -8,7 +8,7 @@ mod repeat;
 use crate::activity::{ruoyi, yudao};
 use crate::condition;
 use crate::definition::{Expression, Extras};
-use crate::dialect::{At, Context, QUORATE, attribute};
+use crate::dialect::{At, Context, QUORATE, Spot, attribute};
 use crate::extension::Understood;
 use crate::form::is_name;
 use crate::read::{is_activity, is_gateway};
@@ -25,6 +25,7 @@ pub(crate) const ANY: Understood = Understood {
         "jobPriority",
         "pays",
         "paysFor",
+        "paysPart",
     ],
     elements: &["failedJobRetryTimeCycle", "ioMapping", "inputOutput", "jobPriorityDefinition"],
 };
@@ -48,6 +49,7 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>, tag: &st
     mapping::read(context, (node, spot), tag, &mut extras);
     extras.pays = pays(context, (node, spot), tag);
     extras.pays_for = pays_for(context, (node, spot), extras.pays);
+    extras.pays_part = pays_part(context, (node, spot), extras.pays);
     if is_activity(tag) {
         if !yudao::has_votes(context, node) && !ruoyi::has_votes(context, node) {
             extras.repeat = repeat::read(context, (node, spot));
@@ -72,24 +74,43 @@ fn pays<'a>(context: &mut Context<'a>, (node, spot): At<'a>, tag: &str) -> Optio
     Some(context.boolean(here, "pays", Some(found.value), false))
 }
 
-fn pays_for<'a>(
-    context: &mut Context<'a>,
-    (node, spot): At<'a>,
-    pays: Option<bool>,
-) -> Vec<String> {
-    let Some(text) = node.attribute((QUORATE, "paysFor")) else { return Vec::new() };
-    let found = context.in_namespace(node, QUORATE, "paysFor");
-    let here = found.map_or(spot, |it| spot.at(it.position));
+fn pays_for<'a>(context: &mut Context<'a>, at: At<'a>, pays: Option<bool>) -> Vec<String> {
+    let Some((text, here)) = of_payment(context, at, "paysFor", pays) else { return Vec::new() };
     let names = Vec::from_iter(split_names(text).map(str::to_owned));
-    if pays != Some(true) {
-        let message = "paysFor is on a step that does not say that it pays.".to_owned();
-        context.report(rules::PAYMENT_INVALID, here, message, "Add quorate:pays=\"true\".");
-    } else if names.is_empty() || !names.iter().flat_map(|it| it.split('.')).all(is_name) {
+    if names.is_empty() || !names.iter().flat_map(|it| it.split('.')).all(is_name) {
         let message = "paysFor takes names of variables, and no expression.".to_owned();
         let hint = "Write a list such as \"instalment\" or \"supplier, invoice.number\".";
         context.report(rules::PAYMENT_INVALID, here, message, hint);
     }
     names
+}
+
+fn pays_part<'a>(context: &mut Context<'a>, at: At<'a>, pays: Option<bool>) -> Option<String> {
+    let (text, here) = of_payment(context, at, "paysPart", pays)?;
+    let name = text.trim();
+    if name.is_empty() || name.starts_with('=') || name.contains("${") || name.contains("#{") {
+        let message = "paysPart takes a name, and no expression.".to_owned();
+        let hint = "Write one such as \"balance\". Variables belong in paysFor.";
+        context.report(rules::PAYMENT_INVALID, here, message, hint);
+    }
+    Some(name.to_owned())
+}
+
+/// An attribute that only a payment can have, with its place.
+fn of_payment<'a>(
+    context: &mut Context<'a>,
+    (node, spot): At<'a>,
+    name: &'static str,
+    pays: Option<bool>,
+) -> Option<(&'a str, Spot<'a>)> {
+    let text = node.attribute((QUORATE, name))?;
+    let here = context.in_namespace(node, QUORATE, name).map_or(spot, |it| spot.at(it.position));
+    if pays != Some(true) {
+        let message = format!("{name} is on a step that does not say that it pays.");
+        context.report(rules::PAYMENT_INVALID, here, message, "Add quorate:pays=\"true\".");
+        return None;
+    }
+    Some((text, here))
 }
 
 fn skip<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Option<Expression> {

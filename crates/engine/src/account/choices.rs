@@ -270,7 +270,7 @@ pub(super) fn would_take_now(
 }
 
 pub(crate) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> + use<> {
-    (0u32..).map(ElementIndex).take(ctx.model.definition().elements.len())
+    ctx.model.indices()
 }
 
 /// True for a task that guards something, or a call of a process with such a task.

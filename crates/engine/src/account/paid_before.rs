@@ -1,15 +1,18 @@
 //! Going back undoes no payment unless a handler has finished. Whatever has led the flow back, and whichever way it takes
 //! then, only an administrator lets another payment follow, or the request end with other values than were paid.
 
+mod purpose;
 mod refunds;
 mod released;
 pub(crate) mod rounds;
-mod timeouts;
+pub(crate) mod together;
 
 use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex};
 use expr::Value;
+
+pub(crate) use purpose::Purpose;
 
 use super::recount::Retry;
 use super::{
@@ -62,9 +65,7 @@ pub(super) fn before_payment(
     let since = since.into_iter().max().unwrap_or_default();
     let reason = match list([dropped_with_calls(ctx), earlier.concat(), of_callers(ctx)].concat()) {
         Some(nodes) => {
-            format!(
-                "{nodes} may have paid before the flow went back, was broken off or timed out, and nothing has undone that{hint}"
-            )
+            format!("{nodes} may have paid before, and nothing has undone that{hint}")
         }
         None => {
             let event = &ctx.element(released::undone_throw(ctx, branch)?).id;

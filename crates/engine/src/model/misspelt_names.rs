@@ -49,6 +49,7 @@ impl Model {
         let unbound = super::unbound_verdicts::notices(self, limits);
         doubts.extend(plain_ends::notices(self, &unbound, limits));
         doubts.extend(super::parallel_runs::notices(self));
+        doubts.extend(super::second_payments::notices(self));
         doubts.extend(unbound);
         doubts.extend(super::beans::findings(self, limits));
         doubts

@@ -7,6 +7,7 @@ pub(crate) mod readers;
 mod unknown_names;
 mod wrong_types;
 mod plain_ends;
+mod second_payments;
 pub(crate) mod parallel_runs;
 mod unbound_verdicts;
 pub(crate) mod beans;
@@ -424,6 +425,11 @@ impl Model {
         element: impl Into<Option<ElementIndex>>,
     ) -> impl Iterator<Item = ElementIndex> + Clone {
         std::iter::successors(element.into(), |it| self.definition.element(*it).parent)
+    }
+
+    /// All elements.
+    pub(crate) fn indices(&self) -> impl Iterator<Item = ElementIndex> + use<> {
+        (0u32..).map(ElementIndex).take(self.definition.elements.len())
     }
 
     /// All expressions of an element, without those of its lines.

@@ -52,6 +52,9 @@ pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
             ElementKind::ServiceTask(service) => lookup.http_inputs(element, service),
             _ => {}
         }
+        for name in &element.extras().pays_for {
+            lookup.variable((&element.id, element.position), "paysFor", name);
+        }
     }
     let first = definition.elements.first().map(|it| it.position).unwrap_or_default();
     for name in &definition.policies.searchable {

@@ -21,7 +21,7 @@ mod failed_refunds;
 mod invoice_lines;
 mod mixed_results;
 mod paid_once_more;
-mod timed_out_payments;
+mod second_payments;
 mod refused_joins;
 mod rejects_in_calls;
 mod same_request;

@@ -7,7 +7,7 @@ use crate::one_account::Family;
 use crate::owed_people::says;
 use crate::support::{Driver, model};
 
-pub(crate) const PAID: &str = "pay may have paid before the flow went back";
+pub(crate) const PAID: &str = "pay may have paid before, and nothing has undone that";
 pub(crate) const OTHER_AMOUNT: &str = "amount has changed since pay paid";
 
 const CFO: &str = "start s -> a\nuser a who=cfo +guarded=amount";

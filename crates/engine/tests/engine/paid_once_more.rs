@@ -80,7 +80,8 @@ fn a_missing_confirmation_pays_nothing_again() {
 fn a_timeout_stops_no_instalment_that_would_follow_anyway() {
     for in_time in [
         "receive w message=ok key==1 -> rest",
-        "user w who=bob +guarded=amount -> x\nxor x -> e [= decision = \"reject\"], rest default",
+        "user w who=bob +guarded=amount -> x\nxor x -> no [= decision = \"reject\"], rest default
+        end no outcome=no rejected",
     ] {
         let mut family = start(&format!(
             "job pay pays=true -> w\n{in_time}\nboundary t on=w duration=PT1H -> d
@@ -121,7 +122,7 @@ fn a_reminder_or_a_deputy_does_not_make_the_balance_a_second_payment() {
     ] {
         let mut family = start(&format!(
             "job pay pays=true -> w\nuser w assignee=bob -> x\nboundary t on=w duration=PT1H -> d\n{late}
-            xor x -> rest [= balance > 0], e default\njob rest pays=true -> e"
+            xor x -> rest [= balance > 0], e default\njob rest pays=true paysPart=balance -> e"
         ));
         family.caller(&format!("complete-job pay; wait 3600000; {acts}"));
         assert_eq!(family.state(), "rest", "{late}");
@@ -143,17 +144,16 @@ fn a_clerk_behind_a_missing_confirmation_frees_no_second_payment() {
 }
 
 #[test]
-fn a_deputy_without_an_answer_frees_no_second_payment() {
+fn a_deputy_frees_no_second_payment() {
     for wait in ["receive w message=ok key==1", "user w who=bob +guarded=amount"] {
-        for (answer, stops) in [("", true), ("$confirmed=false", false)] {
+        for answer in ["", "$confirmed=false"] {
             let mut family = start(&format!(
                 "job pay pays=true -> w\n{wait} -> x\nboundary t on=w duration=PT1H -> d\nuser d assignee=clerk -> x
                 xor x -> e [= confirmed = true], again default\njob again pays=true -> e"
             ));
             family
                 .caller(&format!("complete-job pay; wait 3600000; complete d user=clerk {answer}"));
-            says(&family.state(), if stops { PAID } else { "again" });
-            assert_eq!(family.state() == "again", !stops, "{wait}");
+            says(&family.state(), PAID);
         }
     }
 }

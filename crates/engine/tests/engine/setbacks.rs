@@ -7,7 +7,7 @@ use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
 
-pub(crate) const PAID: &str = "may have paid before the flow went back";
+pub(crate) const PAID: &str = "may have paid before, and nothing has undone that";
 const CHANGED: &str = "amount has changed since pay paid";
 const REVIEW: &str = "user b who=bob -> y\nxor y -> a [= decision = \"reject\"], e default\nend e";
 const AGAIN: &str = "complete b user=bob decision=reject; complete a user=mia";

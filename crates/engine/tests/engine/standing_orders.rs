@@ -56,7 +56,7 @@ fn going_back_to_the_task_that_has_paid_does_not_open_it() {
         let mut family = approved(&rest);
         family.members[0].may_stop = true;
         family.caller(&format!("complete pay user=al; {back}"));
-        says(&family.state(), "pay may have paid before the flow went back");
+        says(&family.state(), "pay may have paid before, and nothing has undone that");
         family.caller(&format!("mend #{} skip {admin}; complete pay user=al", family.incident()));
         assert_eq!(family.state(), "b", "{back}");
     }
@@ -84,7 +84,7 @@ fn a_sub_process_that_a_timer_begins_anew_does_not_pay_again() {
     );
     family.members[0].may_stop = true;
     family.caller("complete-job pay; wait 3600000");
-    says(&family.state(), "pay may have paid before the flow went back");
+    says(&family.state(), "pay may have paid before, and nothing has undone that");
 }
 
 #[test]

@@ -1,13 +1,13 @@
-//! A payment is made once. If lines, a loop or an event bring the flow again to a place on the way to a payment, the next
-//! one is a repeat. Only the file can say otherwise: `paysFor` names what is paid, and another value is another payment.
+//! A request pays once. Only the file can say otherwise: another value of what `paysFor` names is another payment. So is
+//! one with another purpose, or one that always comes too, unless the flow has been again at a place on the way to the first.
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::ElementIndex;
 use expr::Value;
 
-use super::{children, paid_at, timeouts, way_for};
+use super::together::{always_comes, go_together, may_be_cut_off};
+use super::{Purpose, children, paid_at, way_for};
 use crate::account::{called, calls, choices, pays, way};
 use crate::back::Spot;
 use crate::command::Variables;
@@ -31,18 +31,19 @@ struct Payment {
     nodes: Vec<String>,
     /// The key of the process in which it was made.
     process: String,
+    purpose: Purpose,
     /// What `paysFor` named when it began, there and at the activities around it.
     item: Vec<(String, Value)>,
     /// True if the flow has been at a place on its way again.
     is_behind_round: bool,
     /// True if it was made in a run beside that of the payment which is due.
     is_beside: bool,
-    /// True if an event of an activity around it, or a timeout behind or beside it, has led to the payment which is due.
-    is_before_event: bool,
-    /// True if the end of its instance rests on a timeout that has not come before it.
-    is_before_timeout: bool,
     /// True if the way to the payment which is due has rounds too.
     is_before_round: bool,
+    /// True if the instances in which it was made could have left it out.
+    is_optional: bool,
+    /// True if the file always makes the payment which is due as well.
+    goes_with_due: bool,
     /// The revision of the visit.
     gave: u64,
 }
@@ -110,14 +111,14 @@ fn variable_of(path: &str) -> &str {
 
 /// The nodes whose payments that of a branch would repeat, each with the revision from which a waiver counts.
 pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
-    fn of_callers(ctx: &Ctx<'_>, branch: LocalId, with_runs: bool) -> Vec<Payment> {
+    fn of_callers(ctx: &Ctx<'_>, step: ElementIndex, with_runs: bool) -> Vec<Payment> {
         let read = |it: &Ctx<'_>, call: &Activity| {
-            [before(it, Some(call.branch), with_runs), of_callers(it, call.branch, with_runs)]
+            [before(it, Some(call.branch), with_runs), of_callers(it, call.element, with_runs)]
                 .concat()
         };
         let mut all = calls::in_caller(ctx, read).unwrap_or_default();
-        if !all.is_empty() && !timeouts::before(ctx, last_of(ctx, branch)).is_empty() {
-            all.iter_mut().for_each(|it| it.is_before_event = true);
+        if !all.is_empty() && !always_comes(ctx.model, None, step) {
+            all.iter_mut().for_each(|it| it.goes_with_due = false);
         }
         all
     }
@@ -126,21 +127,29 @@ pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u
     let own = before(ctx, Some(branch), with_runs);
     // A skip frees one payment, so it must be newer than the last.
     let since = own.iter().map(|it| it.gave).max().unwrap_or_default();
-    let all = Vec::from_iter(own.into_iter().chain(of_callers(ctx, branch, with_runs)));
-    let repeated = all.iter().filter(|it| {
-        may_be_repeated(ctx, here.element, it)
-            && !has_other_item(ctx, (branch, here.element), it, &all)
+    let all = Vec::from_iter(own.into_iter().chain(of_callers(ctx, here.element, with_runs)));
+    let purpose = purpose_at(ctx, here.element);
+    let repeated = all.iter().filter(|it| match (it.is_beside, it.is_behind_round) {
+        (false, false) => {
+            let is_meant = it.goes_with_due && !is_named_step_of(ctx, here.element, it);
+            !is_meant && !is_further(ctx, branch, &purpose, it)
+        }
+        (is_beside, _) => {
+            (!is_beside || may_be_of_both_runs(ctx, here.element, it))
+                && !has_other_item(ctx, (branch, here.element), it, &all)
+        }
     });
     repeated.map(|it| (it.nodes.clone(), since)).collect()
 }
 
-/// Says why `paysFor` does not free the payment of a branch.
+/// Says why the file does not free the payment of a branch.
 pub(super) fn hint(ctx: &Ctx<'_>, branch: LocalId, step: ElementIndex) -> String {
-    let names = names_at(ctx, step);
+    let names = purpose_at(ctx, step).names;
     match names.iter().find(|it| value(ctx, branch, it).is_none()) {
         Some(name) => format!("{name}, which says what is paid, has no value"),
         None if names.is_empty() => {
-            "a step that pays for something else each time must name that in paysFor".to_owned()
+            "a step that pays for something else must name its part in paysPart, or each item in paysFor"
+                .to_owned()
         }
         None => format!("paysFor, which names {}, shows no new item", names.join(", ")),
     }
@@ -159,22 +168,41 @@ pub(super) fn left_at_end(ctx: &Ctx<'_>) -> Vec<String> {
     left.map_or(Vec::new(), |it| it.nodes)
 }
 
-/// What `paysFor` names at a step and at the activities around it.
-fn names_at<'c>(ctx: &'c Ctx<'_>, step: ElementIndex) -> Vec<&'c str> {
-    let all = ctx.model.around(step).flat_map(|it| &ctx.element(it).extras().pays_for);
-    all.map(String::as_str).collect()
+/// The purpose of a step, with that of the calls which have led to it.
+fn purpose_at(ctx: &Ctx<'_>, step: ElementIndex) -> Purpose {
+    let mut purpose = Purpose::of(ctx.model, step);
+    purpose.add(purpose_of_call(ctx));
+    purpose
 }
 
-/// True if nothing but `paysFor` could tell an earlier payment from that of a step.
-fn may_be_repeated(ctx: &Ctx<'_>, step: ElementIndex, earlier: &Payment) -> bool {
-    let own = names_at(ctx, step);
-    let has_same_names = own.iter().all(|name| earlier.item.iter().any(|it| it.0 == *name));
-    let is_same_step = earlier.nodes.contains(&ctx.element(step).id)
-        && *earlier.process == *ctx.state().definition().key;
-    // A step that names its item pays that once, whichever run or call has led to it.
-    (!own.is_empty() && (is_same_step || (earlier.is_beside && has_same_names)))
-        || (!earlier.is_beside
-            && (earlier.is_behind_round || (earlier.is_before_event && has_same_names)))
+fn purpose_of_call(ctx: &Ctx<'_>) -> Purpose {
+    calls::in_caller(ctx, |it, call| purpose_at(it, call.element)).unwrap_or_default()
+}
+
+/// True if a branch pays for something else than a payment of the same round and run. A name without a value says nothing.
+fn is_further(ctx: &Ctx<'_>, branch: LocalId, purpose: &Purpose, earlier: &Payment) -> bool {
+    let has_new_value = |(name, paid): &(String, Value)| {
+        purpose.names.contains(name) && value(ctx, branch, name).is_some_and(|now| now != *paid)
+    };
+    purpose.has_other_part(&earlier.purpose)
+        || earlier.item.iter().any(has_new_value)
+        || (purpose.is_other_than(&earlier.purpose)
+            && purpose.names.iter().all(|it| value(ctx, branch, it).is_some()))
+}
+
+/// True if only its value could tell the item of a step from that of a payment in another run.
+fn may_be_of_both_runs(ctx: &Ctx<'_>, step: ElementIndex, earlier: &Payment) -> bool {
+    let own = Purpose::of(ctx.model, step);
+    let has_same_names = own.names.iter().all(|name| earlier.item.iter().any(|it| it.0 == *name));
+    is_named_step_of(ctx, step, earlier)
+        || (!own.names.is_empty() && has_same_names && !own.has_other_part(&earlier.purpose))
+}
+
+/// True if a step has made a payment, and names its item. It pays that once, whichever run or call leads to it.
+fn is_named_step_of(ctx: &Ctx<'_>, step: ElementIndex, earlier: &Payment) -> bool {
+    earlier.nodes.contains(&ctx.element(step).id)
+        && *earlier.process == *ctx.state().definition().key
+        && !Purpose::of(ctx.model, step).names.is_empty()
 }
 
 /// True if a branch has another value for something that an earlier payment was for. An item without a value is no
@@ -185,15 +213,17 @@ fn has_other_item(
     earlier: &Payment,
     all: &[Payment],
 ) -> bool {
-    let own = names_at(ctx, step);
-    let has_own_item = !own.is_empty() && own.iter().all(|it| value(ctx, branch, it).is_some());
+    let purpose = Purpose::of(ctx.model, step);
+    let own = &purpose.names;
+    let has_own_item = purpose.has_other_part(&earlier.purpose)
+        || (!own.is_empty() && own.iter().all(|it| value(ctx, branch, it).is_some()));
     earlier.item.iter().any(|(name, paid)| match value(ctx, branch, name) {
         Some(now) => now != *paid,
         None => {
             let mut later = all.iter().filter(|it| !it.is_behind_round).flat_map(|it| &it.item);
             let is_over =
                 !earlier.is_before_round || later.any(|it| it.0 == *name && it.1 != *paid);
-            !own.contains(&name.as_str()) && (has_own_item || is_over)
+            !own.contains(name) && (has_own_item || is_over)
         }
     })
 }
@@ -244,10 +274,9 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
             || to.is_some_and(|to| state.branches_around(to).any(|own| own == it.branch));
         element.extras().repeat.is_none() && repeated.contains(&site(ctx, *it)) && is_around()
     });
-    let events = Vec::from_iter(own.iter().map(|it| it.visit(state).element));
-    let last = to.and_then(|it| last_of(ctx, it));
-    let may_have_timeout = way.iter().any(|it| timeouts::may_be_one(ctx, it.visit(state)));
-    let timed_out = LazyCell::new(|| timeouts::before(ctx, last));
+    let (last, of_call) = (to.and_then(|it| last_of(ctx, it)), purpose_of_call(ctx));
+    let due = last.map(|it| it.visit(state).element).filter(|_| !may_be_cut_off_by_callers(ctx));
+    let (mut certain, mut together) = (BTreeMap::new(), BTreeMap::new());
     let found = way.into_iter().flat_map(|spot| {
         let made = if Some(spot) == last { of_ended_calls(ctx, spot) } else { made_at(ctx, spot) };
         let mut made =
@@ -260,33 +289,32 @@ fn before(ctx: &Ctx<'_>, to: Option<LocalId>, with_runs: bool) -> Vec<Payment> {
                 || to.is_some_and(|to| has_overtaken(ctx, spot, to));
             it.is_beside = to.is_some_and(|to| way::are_apart(definition, state, to, spot.branch));
             it.is_before_round = is_before_round;
-            it.is_before_event =
-                events.iter().any(|it| happens_to(ctx, *it, spot.visit(state).element));
+            it.purpose.add(Purpose::of(ctx.model, spot.visit(state).element));
+            it.purpose.add(of_call.clone());
             it.gave = spot.visit(state).gave;
-            // A timeout would change nothing for these, and a long loop has many of them.
-            if it.is_behind_round || it.is_beside || !may_have_timeout {
+            // The drawing changes nothing for these, and a long loop has many of them.
+            if it.is_behind_round || it.is_beside {
                 continue;
             }
-            it.is_before_timeout = timed_out.iter().any(|timeout| {
-                timeouts::is_apart_from(ctx, *timeout, spot)
-                    || (*timeout == spot && it.is_before_timeout)
+            let first = (spot.visit(state).element, !it.is_optional);
+            it.goes_with_due = due.is_some_and(|due| {
+                *together.entry(first).or_insert_with(|| go_together(ctx.model, first, due))
             });
-            it.is_before_event |= last.is_some_and(|last| {
-                it.is_before_timeout || is_behind_timeout(ctx, (spot, it), last)
-            });
+            it.is_optional |= to.is_none()
+                && !*certain
+                    .entry(first.0)
+                    .or_insert_with(|| always_comes(ctx.model, None, first.0));
         }
         made
     });
     found.collect()
 }
 
-/// True if a timeout has brought a payment first, beside the way to another. One that names its item may come beside one
-/// that does not, in either order.
-fn is_behind_timeout(ctx: &Ctx<'_>, (paid, payment): (Spot, &Payment), due: Spot) -> bool {
-    (payment.item.is_empty() || !names_at(ctx, due.visit(ctx.state()).element).is_empty())
-        && timeouts::before(ctx, Some(paid))
-            .into_iter()
-            .any(|it| timeouts::is_apart_from(ctx, it, due))
+fn may_be_cut_off_by_callers(ctx: &Ctx<'_>) -> bool {
+    let read = |it: &Ctx<'_>, call: &Activity| {
+        may_be_cut_off(it.model, call.element) || may_be_cut_off_by_callers(it)
+    };
+    calls::in_caller(ctx, read) == Some(true)
 }
 
 fn last_of(ctx: &Ctx<'_>, branch: LocalId) -> Option<Spot> {
@@ -301,19 +329,6 @@ fn for_each_item(payment: Payment, visit: &Visit) -> impl Iterator<Item = Paymen
     };
     let corrected = kept_item(visit, CORRECTED).next().map(|_| with(CORRECTED, payment.clone()));
     [with(ITEM, payment)].into_iter().chain(corrected)
-}
-
-/// True for a boundary event of a step or of an activity around it, and for an event sub-process that replaces its flow.
-fn happens_to(ctx: &Ctx<'_>, event: ElementIndex, step: ElementIndex) -> bool {
-    let (source, is_around) = (ctx.element(event), |at| ctx.model.around(step).any(|it| it == at));
-    match source.kind {
-        ElementKind::BoundaryEvent { host, .. } => is_around(host),
-        _ => {
-            ctx.model.start_of_event_sub_process(event).is_some_and(|it| ctx.model.is_main(it))
-                && source.parent.is_none_or(is_around)
-                && !is_around(event)
-        }
-    }
 }
 
 fn site(ctx: &Ctx<'_>, spot: Spot) -> Site {

@@ -278,6 +278,7 @@ fn event(
 fn activity(kind: &str, id: &str, a: &Attributes<'_>, default: &str) -> Option<String> {
     let undoes = a.attribute("quorate:pays", "pays")
         + &a.attribute("quorate:paysFor", "paysFor")
+        + &a.attribute("quorate:paysPart", "paysPart")
         + if a.has("undoes") { UNDOES } else { "" };
     Some(match kind {
         "user" => format!(

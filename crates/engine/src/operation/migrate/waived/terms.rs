@@ -44,6 +44,7 @@ impl Versions<'_> {
             || (self.old.on_reject(was) != OnReject::Line
                 && self.new.on_reject(is) == OnReject::Line)
             || old.element(was).extras().pays_for != new.element(is).extras().pays_for
+            || old.element(was).extras().pays_part != new.element(is).extras().pays_part
             || matches!(pays, (Some(true), None) | (Some(true) | None, Some(false)))
     }
 

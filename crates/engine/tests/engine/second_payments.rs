@@ -1,10 +1,13 @@
-//! Time alone brings no further payment that the file could leave out, however the timeout is drawn.
+//! A payment that the file could leave out stops behind another, unless it says that it pays for something else.
+
+use engine::Limits;
 
 use crate::computed_values::computes;
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
 use crate::setbacks::{PAID, after, approved};
+use crate::support::model;
 
 const HOUR: &str = "wait 3600000";
 const WAIT: &str = "receive w message=ok key==1";
@@ -14,6 +17,24 @@ const RACE: &str = "events w -> ok, t\ncatch ok message=ok key==1 -> e\ncatch t 
 fn paid_around(drawing: &str, item: &str) -> String {
     let again = format!("job again pays=true {item}");
     format!("pay\njob pay pays=true -> w\n{}\nend e outcome=e", drawing.replace("AGAIN", &again))
+}
+
+/// Each step with the notice, and the payment that it names.
+fn noticed(rest: &str) -> Vec<String> {
+    let found = model(&format!("start s -> {rest}")).doubts(&Limits::default()).into_iter();
+    let found = found.filter(|it| it.rule == "second-payment");
+    found.map(|it| format!("{} after {}", it.element.unwrap(), it.about.elements[0])).collect()
+}
+
+/// The further payment of a drawing gets a notice and stops, unless it has a purpose of its own.
+fn needs_purpose(drawing: &str, acts: &str) {
+    for (purpose, stops) in [("", true), ("paysFor=amount", false), ("paysPart=rest", false)] {
+        let process = paid_around(drawing, purpose);
+        let state = after(&process, &format!("complete-job pay{acts}"));
+        assert_eq!(state.contains(PAID), stops, "{drawing}: {state}");
+        says(&state, if stops { PAID } else { "again" });
+        assert_eq!(noticed(&process).contains(&"again after pay".into()), stops, "{drawing}");
+    }
 }
 
 /// What the newest called instance has stopped for, or else where it is.
@@ -60,25 +81,143 @@ fn each_drawing_of_a_timeout_stops_a_payment_without_its_own_item() {
         boundary t on=w duration=PT1H -> again\nAGAIN -> e"
             .to_owned(),
     ] {
-        for (item, stops) in [("", true), ("paysFor=amount", false)] {
-            let state = after(&paid_around(&drawing, item), &format!("complete-job pay; {HOUR}"));
-            says(&state, if stops { PAID } else { "again" });
-            assert_eq!(state.contains(PAID), stops, "{drawing}");
-        }
+        needs_purpose(&drawing, &format!("; {HOUR}"));
     }
 }
 
 #[test]
-fn a_pause_is_no_timeout() {
-    let pause = "timer w duration=PT1H -> x\nxor x -> again [= amount > 10], e default\nAGAIN -> e";
+fn so_does_whatever_else_can_leave_a_payment_out() {
+    let (hour, again) = (format!("; {HOUR}"), "AGAIN -> e");
+    let lost = "xor x -> again [= state = \"lost\"], e default\nAGAIN -> e";
+    let cancel = "sub ev event {\nstart es message=ok key==1 -> ee\nend ee outcome=ee\n}";
+    let flag = computes("f", "state", "\"lost\"");
+    for (drawing, acts) in [
+        (format!("xor w -> again [= amount > 10], e default\n{again}"), ""),
+        (format!("job w -> x\n{lost}"), "; complete-job w $state=lost"),
+        (format!("{WAIT} -> e\nboundary b on=w signal=lost -> again\n{again}"), "; signal lost"),
+        (format!("job w -> e\nboundary b on=w error=E -> again\n{again}"), "; error w"),
+        (format!("timer w duration=PT1H -> again\n{again}\n{cancel}"), &hour),
+        (
+            format!(
+                "user w who=bob -> x\nboundary t on=w duration=PT1H keep -> f\n{flag}\nflow f -> e\n{lost}"
+            ),
+            &format!("{hour}; complete w user=bob"),
+        ),
+        (
+            format!(
+                "user w who=bob -> x\nboundary t on=w duration=PT1H -> x
+                xor x -> e [= decisions.w = \"approve\"], again default\n{again}"
+            ),
+            &hour,
+        ),
+        (
+            format!("user w who=bob -> x\nboundary t on=w duration=PT1H -> d\nuser d who=dep -> x\n{lost}"),
+            &format!("{hour}; complete d user=dep $state=lost"),
+        ),
+        (
+            format!(
+                "and w -> r, t\nreceive r message=ok key==1 -> c\ntimer t duration=PT1H -> c
+                complex c after=activationCount~>=~1 -> x\nxor x -> e [= booked = true], again default\n{again}"
+            ),
+            &hour,
+        ),
+    ] {
+        needs_purpose(&drawing, acts);
+    }
+}
+
+#[test]
+fn payments_that_always_come_together_need_no_purpose() {
+    let reminded = "user w who=bob -> again\nboundary t on=w duration=PT1H keep -> e\nAGAIN -> e";
     let joined = "and w -> t, n\ntimer t duration=PT1H -> again\nAGAIN -> j\njob n -> j
         and j -> te\nend te outcome=te terminate";
-    for (drawing, wanted) in [(pause, "again"), (joined, "again, n")] {
+    let errand = "and w -> again, n\nAGAIN -> e\njob n -> e";
+    let reviewed = "user w who=bob -> x\nxor x -> no [= decision = \"reject\"], again default
+        end no outcome=no rejected\nAGAIN -> e";
+    let inside = "sub w -> e {\nstart ws -> again\nAGAIN -> we\nend we
+        sub ev event {\nstart es duration=PT1H keep -> ee\nend ee\n}\n}";
+    for (drawing, acts) in [
+        ("timer w duration=PT1H -> again\nAGAIN -> e", ""),
+        (reminded, "; complete w user=bob"),
+        (joined, ""),
+        (errand, ""),
+        (reviewed, "; complete w user=bob"),
+        (inside, ""),
+    ] {
         let process = paid_around(drawing, "").replace("terminate\nend e outcome=e", "terminate");
-        let state = after(&process, &format!("complete-job pay; {HOUR}"));
-        let mut nodes = Vec::from_iter(state.split(", "));
-        nodes.sort_unstable();
-        assert_eq!(nodes.join(", "), wanted);
+        let state = after(&process, &format!("complete-job pay; {HOUR}{acts}"));
+        assert!(state.split(", ").any(|it| it == "again"), "{drawing}: {state}");
+        assert_eq!(noticed(&process), [""; 0], "{drawing}");
+    }
+}
+
+#[test]
+fn of_two_lines_that_are_both_true_only_one_pays() {
+    let process = |gateway: &str| {
+        format!("x\n{gateway}\njob bank pays=true -> e\njob card pays=true -> e\nend e")
+    };
+    let lines = "x -> bank [= amount >= 100], card [= amount <= 100]";
+    let both = process(&format!("or {lines}"));
+    says(&approved(&both, IDLE).state(), PAID);
+    assert_eq!(noticed(&both), ["bank after card", "card after bank"]);
+    for gateway in [&format!("xor {lines}"), "and x -> bank, card"] {
+        assert!(!approved(&process(gateway), IDLE).state().contains(PAID), "{gateway}");
+        assert_eq!(noticed(&process(gateway)), [""; 0]);
+    }
+}
+
+#[test]
+fn a_purpose_must_say_something_new() {
+    for (first, second, stops) in [
+        ("paysPart=deposit", "paysPart=balance", false),
+        ("paysPart=deposit", "paysPart=Deposit", true),
+        ("paysPart=deposit", "", true),
+        ("paysFor=amount", "paysFor=amount", true),
+        ("paysFor=amount", "paysFor=amount paysPart=fee", false),
+        ("paysFor=amount", "paysFor=amount,bank", true),
+        ("paysFor=amount", "paysFor=bank", false),
+        ("paysFor=bank", "paysFor=bank", true),
+        ("", "paysFor=missing", true),
+    ] {
+        let process = format!(
+            "pay\njob pay pays=true {first} -> x\nxor x -> again [= amount > 10], e default
+            job again pays=true {second} -> e\nend e"
+        );
+        let state = after(&process, "complete-job pay $bank=north");
+        assert_eq!(state.contains(PAID), stops, "{first}, then {second}: {state}");
+    }
+}
+
+#[test]
+fn a_part_frees_no_repeat() {
+    let process = "pay\njob pay pays=true paysPart=deposit -> b\nuser b who=bob -> x
+        xor x -> pay [= more], e default\nend e";
+    says(&after(process, "complete-job pay; complete b user=bob $more=true"), PAID);
+}
+
+#[test]
+fn a_call_can_name_the_part_that_its_process_pays() {
+    for (part, stops) in [("", true), ("quorate:pays='true' quorate:paysPart='balance'", false)] {
+        let caller = format!(
+            "c\nCALL\nflow c -> x\nxor x -> k [= amount > 10], e default
+            <callActivity id='k' calledElement='child' {part}/>\nflow k -> e\nend e"
+        );
+        let mut family = approved(&caller, "start s -> pay\njob pay pays=true -> e\nend e");
+        family.child("complete-job pay");
+        assert_eq!(in_call(&family).contains(PAID), stops, "{}", in_call(&family));
+        assert_eq!(in_call(&family) == "pay", !stops);
+    }
+}
+
+#[test]
+fn an_event_of_a_caller_can_leave_a_payment_out() {
+    let called = "start s -> pay\njob pay pays=true -> w\ntimer w duration=PT1H -> again
+        job again pays=true -> e\nend e";
+    for (event, stops) in [("boundary b on=c message=ok key==1 -> e", true), ("", false)] {
+        let mut family = approved(&format!("c\nCALL\nflow c -> e\n{event}\nend e"), called);
+        family.child(&format!("complete-job pay; {HOUR}"));
+        assert_eq!(in_call(&family).contains(PAID), stops, "{}", in_call(&family));
+        assert_eq!(in_call(&family) == "again", !stops);
     }
 }
 
@@ -94,19 +233,11 @@ fn a_timeout_in_a_call_counts_in_its_caller() {
     family.child(&format!("complete-job pay; {HOUR}"));
     says(&family.state(), PAID);
 
-    let reminded =
-        format!("user w who=bob -> late\nboundary t on=w duration=PT1H keep -> e\n{ends}");
-    for (called, acts, wanted) in [
-        (format!("{RACE} -> late\n{ends}"), HOUR.to_owned(), PAID),
-        (reminded, format!("{HOUR}; complete w user=bob"), "again"),
-    ] {
-        let caller = format!("pay\njob pay pays=true -> c\nCALL\n{lines}");
-        let mut family = approved(&caller, &format!("start s -> w\n{called}"));
-        family.caller("complete-job pay");
-        family.child(&acts);
-        says(&family.state(), wanted);
-        assert_eq!(family.state().contains(PAID), wanted == PAID);
-    }
+    let caller = format!("pay\njob pay pays=true -> c\nCALL\n{lines}");
+    let mut family = approved(&caller, &format!("start s -> w\n{RACE} -> late\n{ends}"));
+    family.caller("complete-job pay");
+    family.child(HOUR);
+    says(&family.state(), PAID);
 }
 
 #[test]
@@ -121,17 +252,6 @@ fn a_payment_of_a_caller_counts_behind_a_timeout_in_its_call() {
         says(&in_call(&family), if stops { PAID } else { "again" });
         assert_eq!(in_call(&family) == "again", !stops);
     }
-}
-
-#[test]
-fn an_old_value_is_no_answer_of_a_deputy() {
-    let drawing = format!(
-        "{WAIT} -> x\nboundary t on=w duration=PT1H -> d\nuser d assignee=clerk -> x
-        xor x -> e [= state = \"booked\"], again default\nAGAIN -> e"
-    );
-    let acts = format!("complete-job pay $state=sent; {HOUR}; complete d user=clerk");
-    says(&after(&paid_around(&drawing, ""), &acts), PAID);
-    assert_eq!(after(&paid_around(&drawing, ""), &format!("{acts} $state=lost")), "again");
 }
 
 #[test]
@@ -156,10 +276,11 @@ fn of_a_manager_and_a_deputy_only_one_pays() {
     ] {
         says(&play(deputy, "", acts), PAID);
     }
-    // Only its own item tells a fee for the delay from that.
+    // Only its own purpose tells a fee for the delay from that.
     let acts = "complete-job other; complete m user=mgr";
     says(&play("other", "", acts), PAID);
     assert_eq!(play("other", "paysFor=amount", acts), "own");
+    assert_eq!(play("other", "paysPart=fee", acts), "own");
 }
 
 #[test]
@@ -203,67 +324,20 @@ fn a_timeout_counts_if_it_ends_a_call_with_an_error() {
 }
 
 #[test]
-fn a_timeout_before_the_first_payment_of_a_call_stops_no_fee() {
-    let mut family = approved(
-        "c\nCALL\nflow c -> x\nxor x -> fee [= amount > 10], e default\njob fee pays=true -> e\nend e",
-        &format!("start s -> w\n{RACE} -> pay\njob pay pays=true -> e\nend e"),
-    );
-    family.child(&format!("{HOUR}; complete-job pay"));
-    assert_eq!(family.state(), "fee");
-}
-
-#[test]
-fn a_balance_is_free_behind_an_answer_or_a_deputys_approval() {
-    let lines = "xor x -> again [= amount > 10], e default\nAGAIN -> e";
-    let cancel = "sub ev event {\nstart es message=cancel key==1 -> ee\nend ee outcome=ee\n}";
-    for (drawing, acts) in [
-        ("events w -> ok, t\ncatch ok signal=ok -> x\ncatch t duration=PT1H -> w", "; signal ok"),
-        ("timer w duration=PT1H -> x", ""),
-        (
-            "sub w -> x {\nstart ws -> r\nuser r who=bob -> we\nend we\n}
-            boundary t on=w duration=PT1H -> d\nuser d who=dep -> again",
-            "; complete d user=dep",
-        ),
-        (
-            "user w who=bob -> x\nboundary t on=w duration=PT1H -> d\nuser d who=dep -> x",
-            "; complete d user=dep",
-        ),
-    ] {
-        let process = paid_around(&format!("{drawing}\n{lines}\n{cancel}"), "");
-        let state = after(&process, &format!("complete-job pay; {HOUR}{acts}"));
-        assert!(state.ends_with("again"), "{drawing}: {state}");
-    }
-}
-
-#[test]
-fn a_reminder_of_a_called_process_is_no_timeout() {
-    let mut family = approved(
-        "pay\njob pay pays=true -> c\nCALL\nflow c -> x\nxor x -> rest [= amount > 10], e default
-        job rest pays=true -> e\nend e",
-        "start s -> w\nreceive w message=ok key==1 -> e\nend e outcome=e\nboundary b on=w signal=ok -> e
-        sub ev event {\nstart es duration=PT1H keep -> ee\nend ee outcome=ee\n}",
-    );
-    family.caller("complete-job pay");
-    family.child(&format!("{HOUR}; signal ok"));
-    assert_eq!(family.state(), "rest");
-}
-
-#[test]
 fn a_callers_line_lacks_the_answer_that_has_not_come_in_its_call() {
     let lines = "xor x -> e [= state = \"booked\"], again default\njob again pays=true -> e\nend e";
     let clerk =
         format!("{WAIT} -> e\nboundary t on=w duration=PT1H -> d\nuser d assignee=clerk -> e");
-    for (wait, acts, wanted) in [
-        (clerk.as_str(), "; complete d user=clerk", PAID),
-        (&clerk, "; complete d user=clerk $state=lost", "again"),
-        ("user w who=bob deadline=PT1H/pass -> e", "", PAID),
+    for (wait, acts) in [
+        (clerk.as_str(), "; complete d user=clerk"),
+        (&clerk, "; complete d user=clerk $state=lost"),
+        ("user w who=bob deadline=PT1H/pass -> e", ""),
     ] {
         let caller = format!("pay\njob pay pays=true -> c\nCALL\nflow c -> x\n{lines}");
         let mut family = approved(&caller, &format!("start s -> w\n{wait}\nend e"));
         family.caller("complete-job pay");
         family.child(&format!("{HOUR}{acts}"));
-        says(&family.state(), wanted);
-        assert_eq!(family.state().contains(PAID), wanted == PAID);
+        says(&family.state(), PAID);
     }
 }
 
@@ -291,22 +365,4 @@ fn not_everybody_who_works_after_a_timeout_is_a_deputy() {
         let acts = format!("complete-job pay; {HOUR}; complete d user=clerk");
         says(&after(&paid_around(&drawing, ""), &acts), PAID);
     }
-}
-
-#[test]
-fn a_balance_is_free_behind_a_deputys_own_end_or_a_later_approver() {
-    let mut family = approved(
-        "pay\njob pay pays=true -> c\nCALL\nflow c -> x\nxor x -> rest [= amount > 10], e default
-        job rest pays=true -> e\nend e",
-        "start s -> a\nuser a who=ann -> e\nboundary t on=a duration=PT1H -> d\nuser d who=boss -> own
-        end e outcome=approved\nend own outcome=approved",
-    );
-    family.caller("complete-job pay");
-    family.child(&format!("{HOUR}; complete d user=boss"));
-    assert_eq!(family.state(), "rest");
-
-    let drawing = "user w who=mgr deadline=PT1H/pass -> d\nuser d who=cfo -> x
-        xor x -> e [= hold = true], again default\nAGAIN -> e";
-    let acts = format!("complete-job pay; {HOUR}; complete d user=cfo");
-    assert_eq!(after(&paid_around(drawing, ""), &acts), "again");
 }

@@ -1,0 +1,95 @@
+//! Finds the payments that can stop because another has been made, and nothing tells the two apart.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bpmn::{ElementIndex, Trigger};
+
+use super::{Model, ModelProblem};
+use crate::account::paid_before::Purpose;
+use crate::account::paid_before::together::{branches_at, go_together};
+use crate::account::{Point, straight_on};
+use crate::flow::signal::{is_interrupting, triggers};
+
+impl ModelProblem {
+    /// Rule of the notice for a payment that stops behind another.
+    pub const SECOND_PAYMENT: &'static str = "second-payment";
+}
+
+/// Files with more payments get notices for the first ones, so that the work stays small.
+const PAYMENTS_MAX: usize = 20;
+
+/// One notice for each such payment, with the first that can come before it.
+pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
+    let definition = &model.definition;
+    let is_payment = |at: &ElementIndex| {
+        definition.element(*at).extras().pays == Some(true)
+            && model.around(*at).all(|it| !definition.element(it).extras().is_for_compensation)
+    };
+    let payments = Vec::from_iter(model.indices().filter(is_payment).take(PAYMENTS_MAX));
+    if payments.len() < 2 {
+        return Vec::new();
+    }
+    let ahead = |from: Point| {
+        let places = straight_on(definition, from);
+        BTreeSet::from_iter(payments.iter().copied().filter(|it| places.contains(&Point::In(*it))))
+    };
+    let behind = BTreeMap::from_iter(payments.iter().map(|it| (*it, ahead(Point::Out(*it)))));
+    let forks = model.indices().map(|it| branches_at(model, it)).filter(|it| it.len() > 1);
+    let forks = BTreeSet::from_iter(forks.map(|it| Vec::from_iter(it.into_iter().map(ahead))));
+    let can_follow = |first: ElementIndex, second: ElementIndex| {
+        let is_apart = |branches: &Vec<BTreeSet<ElementIndex>>| {
+            [(first, second), (second, first)].iter().all(|(one, other)| {
+                branches.iter().any(|it| it.contains(one) && !it.contains(other))
+            })
+        };
+        !is_inside(model, first, second)
+            && !is_inside(model, second, first)
+            && (behind[&first].contains(&second)
+                || forks.iter().any(is_apart)
+                || is_in_event_of(model, second, first))
+    };
+    let repeats = payments.iter().filter_map(|&second| {
+        let purpose = Purpose::of(model, second);
+        let first = payments.iter().find(|&&first| {
+            !purpose.is_other_than(&Purpose::of(model, first))
+                && can_follow(first, second)
+                && !go_together(model, (first, true), second)
+        })?;
+        Some(notice(model, *first, second))
+    });
+    repeats.collect()
+}
+
+fn is_inside(model: &Model, step: ElementIndex, scope: ElementIndex) -> bool {
+    model.around(step).any(|it| it == scope)
+}
+
+/// True if a payment lies in an event sub-process that can begin after another. An error says that the other has failed.
+fn is_in_event_of(model: &Model, second: ElementIndex, first: ElementIndex) -> bool {
+    let begins_after = |step, other, must_be_beside: bool| {
+        model.around(step).any(|sub_process| {
+            let Some(start) = model.start_of_event_sub_process(sub_process) else { return false };
+            let kind = &model.definition.element(start).kind;
+            let scope = model.definition.element(sub_process).parent;
+            !is_inside(model, other, sub_process)
+                && scope.is_none_or(|it| is_inside(model, other, it))
+                && !(must_be_beside && is_interrupting(kind))
+                && triggers(kind).iter().all(|it| !matches!(it, Trigger::Error(_)))
+        })
+    };
+    begins_after(second, first, false) || begins_after(first, second, true)
+}
+
+fn notice(model: &Model, first: ElementIndex, second: ElementIndex) -> ModelProblem {
+    let (first, second) = (&model.definition.element(first).id, model.definition.element(second));
+    ModelProblem {
+        rule: ModelProblem::SECOND_PAYMENT,
+        element: Some(second.id.clone()),
+        position: second.position,
+        message: format!(
+            "it stops if {first} has paid, because the file can leave one of them out and does not say that they pay for different things"
+        ),
+        hint: "If they do, name its part, as in quorate:paysPart=\"balance\".".to_owned(),
+        about: Box::new(bpmn::Particulars { elements: vec![first.clone()], ..Default::default() }),
+    }
+}
