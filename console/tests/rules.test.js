@@ -184,7 +184,7 @@ test('a payment that could repeat another has a finding until it names its part'
   await makeDraft(server, 'two', file);
   const page = await server.open(t, '/designer/two/flow', { user: 'dora' });
   await page.click('[data-id=rest]');
-  const finding = page.getByText('It stops if “Deposit” has paid').first();
+  const finding = page.getByText('It can stop after “Deposit” has paid').first();
   await finding.waitFor();
   await look(page, 'second-payment');
   await button(page, 'Add to: Payment').click();

@@ -197,8 +197,8 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
   ),
   'second-payment': ({ process, elements: [first] }) =>
     t(
-      `It stops if ${quoted(stepName(process, first))} has paid. If it pays for something else, name its part under Payment, such as “balance”.`,
-      `${quoted(stepName(process, first))}付款后，它会被拦下。如果它支付的是另一笔款项，请在“付款”中写明款项，例如“尾款”。`,
+      `It can stop after ${quoted(stepName(process, first))} has paid. If it pays for something else, name its part under Payment, such as “balance”.`,
+      `${quoted(stepName(process, first))}付款后，它可能被拦下。如果它支付的是另一笔款项，请在“付款”中写明款项，例如“尾款”。`,
     ),
   'rule-invalid': t('A rule is not complete. Choose who approves.', '有一条规则不完整，请选择审批人。'),
   'rule-doubtful': doubtsRule,

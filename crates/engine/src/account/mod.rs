@@ -70,7 +70,7 @@ use crate::model::Model;
 use way::pays;
 pub(crate) use way::{
     Point, can_approve, can_reach, current, goes_out, has_effect, is_decision, is_over,
-    reach_until, rows, still_to_come, straight_on, tokens,
+    reach_until, rows, still_to_come, straight_on, straight_to, tokens,
 };
 
 /// Something that stands between an instance and its approval.

@@ -437,18 +437,41 @@ pub(crate) fn straight_on(definition: &Definition, from: Point) -> BTreeSet<Poin
     forward(definition, &[from], |_| false)
 }
 
+/// The places from which an element can be reached without a line back.
+pub(crate) fn straight_to(definition: &Definition, to: ElementIndex) -> BTreeSet<Point> {
+    let leads_back = lines_back(definition);
+    let mut sources = BTreeMap::<Point, Vec<Point>>::new();
+    let all = (0u32..).map(ElementIndex).take(definition.elements.len());
+    for from in all.flat_map(|it| [Point::In(it), Point::Out(it)]) {
+        for next in from.next(definition).into_iter().filter(|it| !leads_back(from, *it)) {
+            sources.entry(next).or_default().push(from);
+        }
+    }
+    let (mut found, mut todo) = (BTreeSet::new(), vec![Point::In(to)]);
+    while let Some(point) = todo.pop() {
+        found.insert(point);
+        todo.extend(sources.remove(&point).into_iter().flatten());
+    }
+    found
+}
+
+/// Tells whether the way from a place to the next is a line back.
+fn lines_back(definition: &Definition) -> impl Fn(Point, Point) -> bool {
+    let row = rows(definition);
+    move |from: Point, to: Point| {
+        let (a, b) = (from.element(), to.element());
+        matches!((from, to), (Point::Out(_), Point::In(_)))
+            && definition.element(a).parent == definition.element(b).parent
+            && (1..=row[a.0 as usize]).contains(&row[b.0 as usize])
+    }
+}
+
 fn forward(
     definition: &Definition,
     from: &[Point],
     goes_back_to: impl Fn(&Point) -> bool,
 ) -> BTreeSet<Point> {
-    let row = rows(definition);
-    let leads_back = |from: Point, to: Point| {
-        let (a, b) = (from.element(), to.element());
-        matches!((from, to), (Point::Out(_), Point::In(_)))
-            && definition.element(a).parent == definition.element(b).parent
-            && (1..=row[a.0 as usize]).contains(&row[b.0 as usize])
-    };
+    let leads_back = lines_back(definition);
     let (mut found, mut todo) = (BTreeSet::new(), from.to_vec());
     while let Some(point) = todo.pop() {
         if found.insert(point) {

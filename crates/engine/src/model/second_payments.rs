@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{ElementIndex, Trigger};
+use bpmn::{ElementIndex, ElementKind};
 
 use super::{Model, ModelProblem};
 use crate::account::paid_before::Purpose;
 use crate::account::paid_before::together::{branches_at, go_together};
-use crate::account::{Point, straight_on};
-use crate::flow::signal::{is_interrupting, triggers};
+use crate::account::{Point, straight_to};
+use crate::flow::signal::is_interrupting;
 
 impl ModelProblem {
     /// Rule of the notice for a payment that stops behind another.
@@ -29,11 +29,16 @@ pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
     if payments.len() < 2 {
         return Vec::new();
     }
+    let ways = Vec::from_iter(payments.iter().map(|it| (*it, straight_to(definition, *it))));
     let ahead = |from: Point| {
-        let places = straight_on(definition, from);
-        BTreeSet::from_iter(payments.iter().copied().filter(|it| places.contains(&Point::In(*it))))
+        BTreeSet::from_iter(ways.iter().filter(|it| it.1.contains(&from)).map(|it| it.0))
     };
-    let behind = BTreeMap::from_iter(payments.iter().map(|it| (*it, ahead(Point::Out(*it)))));
+    // An event of a sub-process or call can come after its payment.
+    let paid = |at: ElementIndex| match definition.element(at).kind {
+        ElementKind::SubProcess { .. } | ElementKind::CallActivity(_) => Point::In(at),
+        _ => Point::Out(at),
+    };
+    let behind = BTreeMap::from_iter(payments.iter().map(|it| (*it, ahead(paid(*it)))));
     let forks = model.indices().map(|it| branches_at(model, it)).filter(|it| it.len() > 1);
     let forks = BTreeSet::from_iter(forks.map(|it| Vec::from_iter(it.into_iter().map(ahead))));
     let can_follow = |first: ElementIndex, second: ElementIndex| {
@@ -64,7 +69,7 @@ fn is_inside(model: &Model, step: ElementIndex, scope: ElementIndex) -> bool {
     model.around(step).any(|it| it == scope)
 }
 
-/// True if a payment lies in an event sub-process that can begin after another. An error says that the other has failed.
+/// True if a payment lies in an event sub-process that can begin after another.
 fn is_in_event_of(model: &Model, second: ElementIndex, first: ElementIndex) -> bool {
     let begins_after = |step, other, must_be_beside: bool| {
         model.around(step).any(|sub_process| {
@@ -74,7 +79,6 @@ fn is_in_event_of(model: &Model, second: ElementIndex, first: ElementIndex) -> b
             !is_inside(model, other, sub_process)
                 && scope.is_none_or(|it| is_inside(model, other, it))
                 && !(must_be_beside && is_interrupting(kind))
-                && triggers(kind).iter().all(|it| !matches!(it, Trigger::Error(_)))
         })
     };
     begins_after(second, first, false) || begins_after(first, second, true)
@@ -87,7 +91,7 @@ fn notice(model: &Model, first: ElementIndex, second: ElementIndex) -> ModelProb
         element: Some(second.id.clone()),
         position: second.position,
         message: format!(
-            "it stops if {first} has paid, because the file can leave one of them out and does not say that they pay for different things"
+            "it can stop after {first} has paid, because the file can leave one of them out and does not say that they pay for different things"
         ),
         hint: "If they do, name its part, as in quorate:paysPart=\"balance\".".to_owned(),
         about: Box::new(bpmn::Particulars { elements: vec![first.clone()], ..Default::default() }),

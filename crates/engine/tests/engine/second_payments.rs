@@ -127,6 +127,64 @@ fn so_does_whatever_else_can_leave_a_payment_out() {
 }
 
 #[test]
+fn so_does_whatever_can_end_the_way_to_it_from_aside() {
+    let (hour, late) = (format!("; {HOUR}"), "timer t duration=PT1H -> again\nAGAIN");
+    let inside = WAIT.replace(" w ", " r ");
+    let caught =
+        |what: &str| format!("sub ev event {{\nstart es {what}=OK -> ee\nend ee outcome=ee\n}}");
+    for (drawing, acts) in [
+        (
+            format!(
+                "and w -> r, t\n{inside} -> te\nend te outcome=te escalation=OK\n{late} -> e\n{}",
+                caught("escalation")
+            ),
+            hour.as_str(),
+        ),
+        (format!("job w -> again\nAGAIN -> e\n{}", caught("error")), "; complete-job w"),
+        (
+            format!(
+                "and w -> r, t\n{inside} -> c\n{late} -> c
+                complex c after=activationCount~>=~1 -> te\nend te outcome=te terminate"
+            ),
+            &hour,
+        ),
+        (
+            format!(
+                "and w -> r, g\n{inside} -> e\nboundary t on=r duration=PT1H -> go
+                throw go signal=go here -> e\ncatch g signal=go -> again\nAGAIN -> e"
+            ),
+            &hour,
+        ),
+        (
+            "user w who=bob -> no\nend no outcome=no rejected
+            sub ev event {\nstart es duration=PT1H -> again\nAGAIN -> ee\nend ee outcome=ee\n}"
+                .to_owned(),
+            &hour,
+        ),
+    ] {
+        needs_purpose(&drawing, acts);
+    }
+}
+
+#[test]
+fn a_fork_before_both_payments_changes_nothing() {
+    let refused = "x\nxor x -> f [= decision = \"reject\"], pay default\nand f -> m, n
+        job m -> no\njob n -> no\nend no outcome=no rejected";
+    let joined = "f\nand f -> m, n\ntask m -> j\ntask n -> j\nand j -> x
+        xor x -> stop [= amount = 0], pay default\nend stop outcome=stop terminate";
+    for before in [refused, joined] {
+        for (drawing, stops) in [(RACE, true), ("timer w duration=PT1H", false)] {
+            let process = paid_around(&format!("{drawing} -> again\nAGAIN -> e"), "");
+            let process = process.replacen("pay", before, 1);
+            let state = after(&process, &format!("complete-job pay; {HOUR}"));
+            says(&state, if stops { PAID } else { "again" });
+            assert_eq!(state.contains(PAID), stops, "{process}");
+            assert_eq!(noticed(&process).len(), usize::from(stops), "{process}");
+        }
+    }
+}
+
+#[test]
 fn payments_that_always_come_together_need_no_purpose() {
     let reminded = "user w who=bob -> again\nboundary t on=w duration=PT1H keep -> e\nAGAIN -> e";
     let joined = "and w -> t, n\ntimer t duration=PT1H -> again\nAGAIN -> j\njob n -> j

@@ -1,5 +1,6 @@
 //! Leases, priorities, results in bulk, and workers that go away.
 
+use cluster_tests::eventually;
 use proto::v1;
 
 use super::*;
@@ -126,7 +127,7 @@ async fn a_poll_that_ends_while_its_lease_is_written_gives_the_job_back() {
         .with("raft", "balance_ms", 0);
     let _own = own_cluster(settings);
     let case = &jobs("gone", &[0])[0];
-    let leader = cluster().leader(0).await.unwrap();
+    let leader = eventually("a node leads", async || cluster().leader(0).await).await;
     let followers = |signal| {
         cluster().ids().filter(|it| *it != leader).for_each(|it| cluster().signal(it, signal))
     };
