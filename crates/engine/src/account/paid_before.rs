@@ -55,11 +55,8 @@ pub(super) fn before_payment(
             return Some(debt);
         }
     }
-    let repeated = rounds::repeated_by(ctx, branch);
-    let hint = match repeated.is_empty() {
-        true => String::new(),
-        false => format!(" ({})", rounds::hint(ctx, branch, payment)),
-    };
+    let (repeated, hint) = rounds::repeated_by(ctx, branch).unzip();
+    let hint = hint.map_or(String::new(), |it| format!(" ({it})"));
     let earlier = repeated.into_iter().chain(broken_off(ctx, branch));
     let (earlier, since): (Vec<_>, Vec<_>) = earlier.unzip();
     let since = since.into_iter().max().unwrap_or_default();

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, SubProcessKind};
 
 use super::{Model, ModelProblem};
 use crate::account::paid_before::Purpose;
@@ -51,7 +51,8 @@ pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
             && !is_inside(model, second, first)
             && (behind[&first].contains(&second)
                 || forks.iter().any(is_apart)
-                || is_in_event_of(model, second, first))
+                || is_in_event_of(model, second, first)
+                || are_started_by_hand(model, first, second))
     };
     let repeats = payments.iter().filter_map(|&second| {
         let purpose = Purpose::of(model, second);
@@ -67,6 +68,14 @@ pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
 
 fn is_inside(model: &Model, step: ElementIndex, scope: ElementIndex) -> bool {
     model.around(step).any(|it| it == scope)
+}
+
+/// True for two payments whose nearest common scope is an ad-hoc sub-process.
+fn are_started_by_hand(model: &Model, first: ElementIndex, second: ElementIndex) -> bool {
+    model.around(first).find(|it| is_inside(model, second, *it)).is_some_and(|it| {
+        let kind = &model.definition.element(it).kind;
+        matches!(kind, ElementKind::SubProcess { kind: SubProcessKind::AdHoc(_), .. })
+    })
 }
 
 /// True if a payment lies in an event sub-process that can begin after another.
@@ -93,7 +102,7 @@ fn notice(model: &Model, first: ElementIndex, second: ElementIndex) -> ModelProb
         message: format!(
             "it can stop after {first} has paid, because the file can leave one of them out and does not say that they pay for different things"
         ),
-        hint: "If they do, name its part, as in quorate:paysPart=\"balance\".".to_owned(),
+        hint: "If they do, name its part, as in quorate:paysPart=\"balance\". In a loop, also name its item in paysFor.".to_owned(),
         about: Box::new(bpmn::Particulars { elements: vec![first.clone()], ..Default::default() }),
     }
 }

@@ -253,6 +253,57 @@ fn a_part_frees_no_repeat() {
     says(&after(process, "complete-job pay; complete b user=bob $more=true"), PAID);
 }
 
+/// Instalments `pay` and further steps, with a script `inc` that counts `n` and leads to `next`.
+fn instalments(process: &str, next: &str, acts: &str) -> String {
+    let count = computes("inc", "n", "n + 1");
+    let mut family =
+        Family::of(&format!("start s -> {process}\n{count}\nflow inc -> {next}"), IDLE);
+    family.members[0].may_stop = true;
+    family.caller(&format!("start by=ines $n=1; {acts}"));
+    family.state()
+}
+
+#[test]
+fn a_loop_does_not_make_a_fallback_certain() {
+    let endless = format!(
+        "pay\njob pay pays=true paysFor=n -> w\n{WAIT} -> m\nboundary t on=w duration=PT1H -> again
+        job again pays=true paysFor=n -> m\ntimer m duration=P30D -> inc"
+    );
+    says(&instalments(&endless, "pay", &format!("complete-job pay; {HOUR}")), PAID);
+}
+
+#[test]
+fn parts_go_with_instalments() {
+    let last = "x\nxor x -> inc [= n < 3], last default\njob pay pays=true paysFor=n -> x
+        job last pays=true paysPart=final -> e\nend e";
+    assert_eq!(instalments(last, "pay", "complete-job pay; complete-job pay"), "last");
+    for (item, wanted) in [("paysFor=n", "pay"), ("", "has named its item in paysFor")] {
+        let fee = format!(
+            "pay\njob pay pays=true paysFor=n -> x\nxor x -> fee [= n = 1], inc default
+            job fee pays=true paysPart=fee {item} -> inc\nxor y -> pay [= n < 4], e default\nend e"
+        );
+        let state = instalments(&fee, "y", "complete-job pay; complete-job fee");
+        says(&state, wanted);
+        assert_eq!(state == "pay", !item.is_empty());
+    }
+}
+
+#[test]
+fn the_item_of_a_sub_process_hides_none_of_its_steps() {
+    let process = "p\n<subProcess id='p' quorate:pays='true' quorate:paysFor='amount'>\nstart ps -> pay\njob pay pays=true -> x
+        xor x -> fee [= amount > 10], pe default\njob fee pays=true paysFor=bank -> pe\nend pe
+        </subProcess>\nflow p -> e\nend e";
+    assert!(after(process, "complete-job pay $bank=north").ends_with("fee"));
+    assert_eq!(noticed(process), [""; 0]);
+}
+
+#[test]
+fn two_payments_of_an_ad_hoc_sub_process_get_a_notice() {
+    let process = "h\n<adHocSubProcess id='h'>\njob pay pays=true\njob again pays=true
+        </adHocSubProcess>\nflow h -> e\nend e";
+    assert_eq!(noticed(process), ["pay after again", "again after pay"]);
+}
+
 #[test]
 fn a_call_can_name_the_part_that_its_process_pays() {
     for (part, stops) in [("", true), ("quorate:pays='true' quorate:paysPart='balance'", false)] {

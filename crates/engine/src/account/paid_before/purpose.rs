@@ -10,6 +10,8 @@ use crate::model::Model;
 pub(crate) struct Purpose {
     pub(super) parts: Vec<String>,
     pub(super) names: Vec<String>,
+    /// The innermost `paysFor`. Those around it say only what the steps in them have in common.
+    nearest: Vec<String>,
 }
 
 impl Purpose {
@@ -18,6 +20,11 @@ impl Purpose {
         Self {
             parts: around().filter_map(|it| Some(it.pays_part.as_ref()?.to_lowercase())).collect(),
             names: around().flat_map(|it| it.pays_for.iter().cloned()).collect(),
+            nearest: around()
+                .map(|it| &it.pays_for)
+                .find(|it| !it.is_empty())
+                .cloned()
+                .unwrap_or_default(),
         }
     }
 
@@ -25,12 +32,16 @@ impl Purpose {
     pub(super) fn add(&mut self, call: Self) {
         self.parts.extend(call.parts);
         self.names.extend(call.names);
+        if self.nearest.is_empty() {
+            self.nearest = call.nearest;
+        }
     }
 
     /// True if this pays for something else than an earlier payment, whatever the values are.
     pub(crate) fn is_other_than(&self, earlier: &Self) -> bool {
         self.has_other_part(earlier)
-            || (!self.names.is_empty() && self.names.iter().all(|it| !earlier.names.contains(it)))
+            || (!self.nearest.is_empty()
+                && self.nearest.iter().all(|it| !earlier.names.contains(it)))
     }
 
     pub(super) fn has_other_part(&self, earlier: &Self) -> bool {

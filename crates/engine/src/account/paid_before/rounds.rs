@@ -109,8 +109,8 @@ fn variable_of(path: &str) -> &str {
     path.split_once('.').map_or(path, |it| it.0)
 }
 
-/// The nodes whose payments that of a branch would repeat, each with the revision from which a waiver counts.
-pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u64)> {
+/// The nodes whose payments that of a branch would repeat, with the revision from which a waiver counts, and a hint.
+pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Option<((Vec<String>, u64), String)> {
     fn of_callers(ctx: &Ctx<'_>, step: ElementIndex, with_runs: bool) -> Vec<Payment> {
         let read = |it: &Ctx<'_>, call: &Activity| {
             [before(it, Some(call.branch), with_runs), of_callers(it, call.element, with_runs)]
@@ -122,7 +122,7 @@ pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u
         }
         all
     }
-    let Some(here) = ctx.state().branch(branch).path.last() else { return Vec::new() };
+    let here = ctx.state().branch(branch).path.last()?;
     let with_runs = !ctx.element(here.element).extras().pays_for.is_empty();
     let own = before(ctx, Some(branch), with_runs);
     // A skip frees one payment, so it must be newer than the last.
@@ -134,19 +134,27 @@ pub(super) fn repeated_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<(Vec<String>, u
             let is_meant = it.goes_with_due && !is_named_step_of(ctx, here.element, it);
             !is_meant && !is_further(ctx, branch, &purpose, it)
         }
-        (is_beside, _) => {
-            (!is_beside || may_be_of_both_runs(ctx, here.element, it))
+        (false, true) => {
+            let follows_instalments = !it.item.is_empty() && purpose.has_other_part(&it.purpose);
+            !follows_instalments && !has_other_item(ctx, (branch, here.element), it, &all)
+        }
+        (true, _) => {
+            may_be_of_both_runs(ctx, here.element, it)
                 && !has_other_item(ctx, (branch, here.element), it, &all)
         }
     });
-    repeated.map(|it| (it.nodes.clone(), since)).collect()
+    let repeated = Vec::from_iter(repeated);
+    let hint = hint(ctx, (branch, &purpose.names), repeated.first()?);
+    Some(((repeated.iter().flat_map(|it| it.nodes.clone()).collect(), since), hint))
 }
 
-/// Says why the file does not free the payment of a branch.
-pub(super) fn hint(ctx: &Ctx<'_>, branch: LocalId, step: ElementIndex) -> String {
-    let names = purpose_at(ctx, step).names;
+/// Says why the file does not free the payment of a branch, whose `paysFor` has these names.
+fn hint(ctx: &Ctx<'_>, (branch, names): (LocalId, &[String]), earlier: &Payment) -> String {
     match names.iter().find(|it| value(ctx, branch, it).is_none()) {
         Some(name) => format!("{name}, which says what is paid, has no value"),
+        None if earlier.is_behind_round && earlier.item.is_empty() => {
+            "a further round pays only if each earlier payment has named its item in paysFor".to_owned()
+        }
         None if names.is_empty() => {
             "a step that pays for something else must name its part in paysPart, or each item in paysFor"
                 .to_owned()

@@ -7,7 +7,7 @@ use bpmn::{ElementIndex, ElementKind, Throw, Trigger};
 
 use super::Purpose;
 use crate::account::interrupted::throws_of;
-use crate::account::{Point, reach_until, straight_on, straight_to};
+use crate::account::{Point, can_reach, reach_until, straight_on, straight_to};
 use crate::flow::join::is_join;
 use crate::flow::signal::{is_interrupting, triggers};
 use crate::model::Model;
@@ -62,7 +62,11 @@ pub(super) fn always_comes(model: &Model, from: Option<ElementIndex>, step: Elem
         if !seen.insert(point) || point == Point::In(step) || is_refusal {
             continue;
         }
-        if may_wait_for_branch(model, at) {
+        let is_round_without = || {
+            from.map(Point::In) == Some(point)
+                && can_reach(definition, [Point::Out(step)], None).contains(&point)
+        };
+        if may_wait_for_branch(model, at) || is_round_without() {
             return false;
         }
         let mut next = point.next(definition);
