@@ -13,6 +13,7 @@ pub(super) fn rows() -> Vec<(Expected, String)> {
         rework_rows(),
         copy_rows(),
         surprise_rows(),
+        payment_rows(),
         process_rows(),
     ]
     .concat()
@@ -313,6 +314,43 @@ fn surprise_rows() -> Vec<(Expected, String)> {
     ]
 }
 
+fn payment_rows() -> Vec<(Expected, String)> {
+    vec![
+        (
+            &[],
+            through(
+                "<userTask id='x' q:assignee='a' q:pays='true' q:paysFor='供应商、bill.number'/>",
+            ),
+        ),
+        (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:paysFor='n'/>")),
+        (
+            &[("payment-invalid", "x")],
+            through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor='${n}'/>"),
+        ),
+        (
+            &[("payment-invalid", "x")],
+            through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor=','/>"),
+        ),
+        (
+            &[("payment-invalid", "x")],
+            through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor=''/>"),
+        ),
+        (&[], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysPart='late fee'/>")),
+        (
+            &[("payment-invalid", "x")],
+            through("<userTask id='x' q:assignee='a' q:paysPart='fee'/>"),
+        ),
+        (
+            &[("payment-invalid", "x")],
+            through("<userTask id='x' q:assignee='a' q:pays='true' q:paysPart=' '/>"),
+        ),
+        (
+            &[("payment-invalid", "x")],
+            through("<userTask id='x' q:assignee='a' q:pays='true' q:paysPart='${n}'/>"),
+        ),
+    ]
+}
+
 fn process_rows() -> Vec<(Expected, String)> {
     let ends = |approval: &str, outcome: &str| {
         process(&format!(
@@ -332,15 +370,6 @@ fn process_rows() -> Vec<(Expected, String)> {
         (&[("number-rule-invalid", "p")], policies("<q:policies number='BX-{yyyy}'/>")),
         (&[("rule-invalid", "p")], policies("<q:rule id='a' kind='approval'/>")),
         (&[("rule-invalid", "p")], policies("<q:rule id='a'/>")),
-        (&[], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor='供应商、bill.number'/>")),
-        (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:paysFor='n'/>")),
-        (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor='${n}'/>")),
-        (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor=','/>")),
-        (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysFor=''/>")),
-        (&[], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysPart='late fee'/>")),
-        (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:paysPart='fee'/>")),
-        (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysPart=' '/>")),
-        (&[("payment-invalid", "x")], through("<userTask id='x' q:assignee='a' q:pays='true' q:paysPart='${n}'/>")),
         (&[("element-repeated", "p")], policies("<q:policies/><q:policies/>")),
         (&[("approval-attribute-not-allowed", "p")], policies("<q:policies admin='a'/>")),
         (&[], ends("", "")),
