@@ -172,7 +172,8 @@ test('a step that pays can say what tells its instalments apart', async t => {
 
 test('a payment that could repeat another has a finding until it names its part', async t => {
   const server = await company();
-  const balance = '<userTask id="rest" name="Balance" quorate:assignee="dora" quorate:pays="true" quorate:skipExpression="${settled}"/>';
+  const balance =
+    '<userTask id="rest" name="Balance" quorate:assignee="dora" quorate:pays="true" quorate:skipExpression="${settled}"/>';
   const file = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:quorate="https://quorate.dev/bpmn" targetNamespace="t">
     <process id="two" name="Two payments" isExecutable="true">
       <startEvent id="s"/><sequenceFlow id="f1" sourceRef="s" targetRef="first"/>
