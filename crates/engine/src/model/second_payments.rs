@@ -33,12 +33,17 @@ pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
     let ahead = |from: Point| {
         BTreeSet::from_iter(ways.iter().filter(|it| it.1.contains(&from)).map(|it| it.0))
     };
-    // An event of a sub-process or call can come after its payment.
-    let paid = |at: ElementIndex| match definition.element(at).kind {
-        ElementKind::SubProcess { .. } | ElementKind::CallActivity(_) => Point::In(at),
-        _ => Point::Out(at),
+    // An event of a sub-process or call can come after its payment, and one that ends nothing comes beside it.
+    let behind_of = |at: ElementIndex| {
+        let element = definition.element(at);
+        let has_steps =
+            matches!(element.kind, ElementKind::SubProcess { .. } | ElementKind::CallActivity(_));
+        let events = element.boundary.iter().copied();
+        let events =
+            events.filter(|it| has_steps || !is_interrupting(&definition.element(*it).kind));
+        BTreeSet::from_iter(events.map(Point::In).chain([Point::Out(at)]).flat_map(ahead))
     };
-    let behind = BTreeMap::from_iter(payments.iter().map(|it| (*it, ahead(paid(*it)))));
+    let behind = BTreeMap::from_iter(payments.iter().map(|it| (*it, behind_of(*it))));
     let forks = model.indices().map(|it| branches_at(model, it)).filter(|it| it.len() > 1);
     let forks = BTreeSet::from_iter(forks.map(|it| Vec::from_iter(it.into_iter().map(ahead))));
     let can_follow = |first: ElementIndex, second: ElementIndex| {
@@ -102,7 +107,7 @@ fn notice(model: &Model, first: ElementIndex, second: ElementIndex) -> ModelProb
         message: format!(
             "it can stop after {first} has paid, because the file can leave one of them out and does not say that they pay for different things"
         ),
-        hint: "If they do, name its part, as in quorate:paysPart=\"balance\". In a loop, also name its item in paysFor.".to_owned(),
+        hint: "If they do, give it a part of its own, as in quorate:paysPart=\"balance\". In a loop, also name its item in paysFor.".to_owned(),
         about: Box::new(bpmn::Particulars { elements: vec![first.clone()], ..Default::default() }),
     }
 }

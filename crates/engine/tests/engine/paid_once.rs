@@ -193,7 +193,9 @@ fn an_event_of_a_payment_leads_to_no_second_one() {
             ("", "", 1),
             ("paysFor=n", "paysFor=n", 1),
             ("paysFor=n", "", 1),
-            ("", "paysFor=urgent", 0),
+            ("", "paysFor=urgent", 1),
+            ("paysFor=n", "paysFor=urgent", 0),
+            ("", "paysPart=fee", 0),
         ] {
             let process = process.replace("KEY", first);
             let mut family = approved(

@@ -66,12 +66,12 @@ fn a_missing_confirmation_pays_nothing_again() {
         ),
         "user w who=bob -> e\nboundary t on=w duration=PT1H -> hand".to_owned(),
     ] {
-        for (item, wanted) in [("", PAID), ("paysFor=amount", "hand")] {
+        for (item, wanted) in [("", PAID), ("paysFor=amount", PAID), ("paysPart=fee", "hand")] {
             let hand = format!("user hand who=tom pays=true {item} -> e");
             let mut family = start(&format!("job pay pays=true -> w\n{wait}\n{hand}"));
             family.caller("complete-job pay; wait 3600000");
             says(&family.state(), wanted);
-            assert_eq!(family.state().contains(PAID), item.is_empty(), "{wait}");
+            assert_eq!(family.state().contains(PAID), wanted == PAID, "{wait}");
         }
     }
 }

@@ -26,9 +26,9 @@ fn noticed(rest: &str) -> Vec<String> {
     found.map(|it| format!("{} after {}", it.element.unwrap(), it.about.elements[0])).collect()
 }
 
-/// The further payment of a drawing gets a notice and stops, unless it has a purpose of its own.
+/// The further payment of a drawing gets a notice and stops, unless it has a part of its own.
 fn needs_purpose(drawing: &str, acts: &str) {
-    for (purpose, stops) in [("", true), ("paysFor=amount", false), ("paysPart=rest", false)] {
+    for (purpose, stops) in [("", true), ("paysFor=amount", true), ("paysPart=rest", false)] {
         let process = paid_around(drawing, purpose);
         let state = after(&process, &format!("complete-job pay{acts}"));
         assert_eq!(state.contains(PAID), stops, "{drawing}: {state}");
@@ -235,7 +235,8 @@ fn a_purpose_must_say_something_new() {
         ("paysFor=amount", "paysFor=amount,bank", true),
         ("paysFor=amount", "paysFor=bank", false),
         ("paysFor=bank", "paysFor=bank", true),
-        ("", "paysFor=missing", true),
+        ("", "paysFor=bank", true),
+        ("paysFor=amount", "paysFor=missing", true),
     ] {
         let process = format!(
             "pay\njob pay pays=true {first} -> x\nxor x -> again [= amount > 10], e default
@@ -295,6 +296,15 @@ fn the_item_of_a_sub_process_hides_none_of_its_steps() {
         </subProcess>\nflow p -> e\nend e";
     assert!(after(process, "complete-job pay $bank=north").ends_with("fee"));
     assert_eq!(noticed(process), [""; 0]);
+}
+
+#[test]
+fn a_deputy_beside_a_cashier_gets_a_notice() {
+    let process =
+        "pay\nuser pay who=tom pays=true -> e\nboundary t on=pay duration=PT1H keep -> again
+        user again who=dep pays=true -> e\nend e";
+    says(&after(process, HOUR), PAID);
+    assert_eq!(noticed(process), ["again after pay"]);
 }
 
 #[test]
@@ -385,10 +395,10 @@ fn of_a_manager_and_a_deputy_only_one_pays() {
     ] {
         says(&play(deputy, "", acts), PAID);
     }
-    // Only its own purpose tells a fee for the delay from that.
+    // Only its own part tells a fee for the delay from that.
     let acts = "complete-job other; complete m user=mgr";
     says(&play("other", "", acts), PAID);
-    assert_eq!(play("other", "paysFor=amount", acts), "own");
+    says(&play("other", "paysFor=amount", acts), PAID);
     assert_eq!(play("other", "paysPart=fee", acts), "own");
 }
 

@@ -37,11 +37,12 @@ impl Purpose {
         }
     }
 
-    /// True if this pays for something else than an earlier payment, whatever the values are.
+    /// True if this pays for something else than an earlier payment, whatever the values are. One that names no item
+    /// may have paid any.
     pub(crate) fn is_other_than(&self, earlier: &Self) -> bool {
+        let have_items = !self.nearest.is_empty() && !earlier.names.is_empty();
         self.has_other_part(earlier)
-            || (!self.nearest.is_empty()
-                && self.nearest.iter().all(|it| !earlier.names.contains(it)))
+            || (have_items && self.nearest.iter().all(|it| !earlier.names.contains(it)))
     }
 
     pub(super) fn has_other_part(&self, earlier: &Self) -> bool {

@@ -153,11 +153,11 @@ fn hint(ctx: &Ctx<'_>, (branch, names): (LocalId, &[String]), earlier: &Payment)
     match names.iter().find(|it| value(ctx, branch, it).is_none()) {
         Some(name) => format!("{name}, which says what is paid, has no value"),
         None if earlier.is_behind_round && earlier.item.is_empty() => {
-            "a further round pays only if each earlier payment has named its item in paysFor".to_owned()
-        }
-        None if names.is_empty() => {
-            "a step that pays for something else must name its part in paysPart, or each item in paysFor"
+            "a further round pays only if each earlier payment has named its item in paysFor"
                 .to_owned()
+        }
+        None if names.is_empty() || (earlier.item.is_empty() && !earlier.is_beside) => {
+            "a step that pays for something else must name a part of its own in paysPart".to_owned()
         }
         None => format!("paysFor, which names {}, shows no new item", names.join(", ")),
     }
