@@ -27,9 +27,12 @@ pub struct Term(Vec<u8>);
 
 impl Term {
     fn of(parts: &[&str]) -> Self {
-        Self(
-            parts.iter().flat_map(|part| part.bytes().map(|byte| byte.max(1)).chain([0])).collect(),
-        )
+        let mut bytes = Vec::with_capacity(parts.iter().map(|it| it.len() + 1).sum());
+        for part in parts {
+            bytes.extend(part.bytes().map(|byte| byte.max(1)));
+            bytes.push(0);
+        }
+        Self(bytes)
     }
 
     /// The term of an initiator.

@@ -196,8 +196,10 @@ impl Sweep {
     fn next_due(&mut self) -> Result<Vec<Finished>, Failure> {
         let reader = self.group.reader.clone();
         let since = Instant::now();
-        let rows =
-            reader.finished(self.after.take().as_ref(), TURN_INSTANCES_MIN).map_err(unreadable)?;
+        // Mostly not even the oldest instance of a version is due, so that one is read alone.
+        let goes_on = self.after.as_ref().is_some_and(|it| it.at != Millis(u64::MAX));
+        let count = if goes_on { TURN_INSTANCES_MIN } else { 1 };
+        let rows = reader.finished(self.after.take().as_ref(), count).map_err(unreadable)?;
         let searched = since.elapsed();
         let Some(first) = rows.first().cloned() else { return Ok(Vec::new()) };
         let next_version = Finished { at: Millis(u64::MAX), ..first.clone() };
