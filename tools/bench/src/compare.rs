@@ -24,10 +24,8 @@ pub(crate) async fn release(
     clients: usize,
     options: &Options,
 ) -> Result<(), String> {
-    let old = options.release_program.clone().map_or_else(|| program_beside(RELEASE), Ok);
-    let old = old.map_err(|why| format!("{why}; run `make bench`, or give --release-program"))?;
     let new = Options { clients, ..options.clone() };
-    let old = Options { server: Some(old), ..new.clone() };
+    let old = of_release(&new)?;
     let turn =
         async |options| closed_loop(&warm(nodes, options).await?, options, new.window()).await;
     let mut turns = Vec::new();
@@ -36,6 +34,13 @@ pub(crate) async fn release(
     }
     Sample::compare(name, ["old", "new"], &turns);
     Ok(())
+}
+
+/// The same options with the release as the server.
+pub(crate) fn of_release(options: &Options) -> Result<Options, String> {
+    let old = options.release_program.clone().map_or_else(|| program_beside(RELEASE), Ok);
+    let old = old.map_err(|why| format!("{why}; run `make bench`, or give --release-program"))?;
+    Ok(Options { server: Some(old), ..options.clone() })
 }
 
 /// Measures the CPU time of all nodes for a command, and for an approval, whose list asks every partition.

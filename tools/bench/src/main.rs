@@ -5,7 +5,6 @@
 //! anything off that production uses.
 
 mod approval;
-mod secure;
 mod backup;
 mod commit;
 mod compare;
@@ -19,6 +18,7 @@ mod growth;
 mod idle;
 mod import;
 mod inbox;
+mod instructions;
 mod jobs;
 mod lists;
 mod move_in;
@@ -123,6 +123,8 @@ enum What {
     Release3n,
     /// The same with one client.
     ReleaseAlone,
+    /// Instructions of an approval on one node, in turns with the release; needs valgrind.
+    ReleaseInstructions,
     /// Approvals of people over REST, in turns with those of a system over gRPC.
     Person,
     /// CPU time of all nodes for a command, nine nodes in turns with three.
@@ -227,13 +229,14 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
     let runtime = runtime.enable_all().build().map_err(|error| error.to_string())?;
     runtime.block_on(async {
         match what {
-            What::Approval1n if options.secure => secure::measure(options).await,
+            What::Approval1n if options.secure => instructions::secure(options).await,
             _ if options.secure => Err("--secure is for approval-1n only".to_owned()),
             What::Approval1n => approval::measure(1, options).await,
             What::Approval3n => approval::measure(3, options).await,
             What::Release1n => compare::release("release_1n", 1, options.clients, options).await,
             What::Release3n => compare::release("release_3n", 3, options.clients, options).await,
             What::ReleaseAlone => compare::release("release_alone", 3, 1, options).await,
+            What::ReleaseInstructions => instructions::release(options).await,
             What::Person => person::measure(options).await,
             What::SpreadCpu => compare::spread_cpu(options).await,
             What::SpreadData => compare::spread_data(options).await,

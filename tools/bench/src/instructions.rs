@@ -1,4 +1,4 @@
-//! Counts the user instructions of an approval in the server, with and without TLS and a token.
+//! Counts the user instructions of an approval in the server.
 
 use std::error::Error;
 use std::path::Path;
@@ -9,7 +9,7 @@ use quorate_client::{Client, Credentials, api as v1};
 
 use crate::approval::{ANSWER_MAX, MODEL, approve, deploy_model};
 use crate::server::{free_ports, new_folder, program, stop};
-use crate::{Options, figure};
+use crate::{Options, compare, figure};
 
 /// Approvals before the count, and in it.
 const APPROVALS: [usize; 2] = [128, 640];
@@ -17,7 +17,20 @@ const SECURE: &str = "tls = { certificate = 'node-1.pem', key = 'node-1.key', au
 
 type Done<T> = Result<T, Box<dyn Error>>;
 
-pub(crate) async fn measure(options: &Options) -> Result<(), String> {
+/// Counts in the release and in this program.
+pub(crate) async fn release(options: &Options) -> Result<(), String> {
+    let old = compare::of_release(options)?;
+    let turn = async |options| count(options, false).await.map_err(|error| error.to_string());
+    let mut turns = Vec::new();
+    for _ in 0..options.runs {
+        turns.push([turn(&old).await?, turn(options).await?]);
+    }
+    figure::compare("release_instructions", ["old", "new"], "1", &turns, |it| *it);
+    Ok(())
+}
+
+/// Counts with and without TLS and a token.
+pub(crate) async fn secure(options: &Options) -> Result<(), String> {
     let mut turns = Vec::new();
     for _ in 0..options.runs {
         let count =
