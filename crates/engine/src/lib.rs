@@ -85,9 +85,9 @@ pub use event::*;
 pub use flow::reason::{Reason, ReasonKind};
 pub use instance::{
     Acknowledge, Activity, ActivityState, Added, Branch, Call, Carried, Compensable, Copy,
-    Decision, Duty, Holder, ImportOrigin, Incident, Instance, ItemState, Job, Kept, Lease, Loop,
-    Measure, Measured, PastOutcome, Place, Region, SharedMap, Stage, Status, Subscription, Task,
-    TimerState, Transition, Undoer, Visit, WorkItem, Write,
+    Decision, Decisions, Duty, Holder, ImportOrigin, Incident, Instance, ItemState, Job, Kept,
+    Lease, Loop, Measure, Measured, PastOutcome, Place, Region, SharedMap, Stage, Status,
+    Subscription, Task, TimerState, Transition, Undoer, Visit, WorkItem, Write,
 };
 pub use key::{Key, LocalId, Millis, Partition};
 pub use library::{Decision as DeployedDecision, Library, NoLibrary, Pick};

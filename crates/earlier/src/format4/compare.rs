@@ -41,7 +41,7 @@ pub(super) fn compare(mut old: Value, new: &Instance) -> Result<(), Reason> {
         "activities": new.activities(), "incidents": new.incidents(),
         "parent": new.parent(), "parcels": new.parcels(), "conclusion": new.conclusion(),
         "ending": new.ending(), "past_outcomes": new.past_outcomes(), "suspension": new.suspension(),
-        "copies": new.copies(), "inserted": new.inserted(), "decisions": new.decisions(),
+        "copies": new.copies(), "inserted": new.inserted(), "decisions": new.decisions().shown(),
         "acknowledge": new.acknowledge(), "caller_path": new.caller_path(),
     });
     match difference("", &old, &new) {

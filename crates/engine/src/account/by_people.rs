@@ -41,13 +41,11 @@ pub(crate) fn are_only_approvers(
     name: &str,
 ) -> bool {
     let state = ctx.state();
-    let next = state.decisions().iter().find(|it| it.revision > since && it.element != node);
-    let has_got_it_back = |it: &Writer| {
-        next.is_some_and(|next| next.revision == it.vote && state.decisions_gap() <= since)
-    };
+    let next = state.decisions().after(since).find(|it| it.element != node);
+    let has_got_it_back = |it: &Writer| next.is_some_and(|next| next.revision == it.vote);
     let is_approved_by = |at| {
-        let mut votes = state.decisions().iter().filter(|it| (since..at).contains(&it.revision));
-        votes.rfind(|it| it.element == node).is_some_and(|it| !refuses(it))
+        let mut votes = state.decisions().before(at).take_while(|it| it.revision >= since);
+        votes.find(|it| it.element == node).is_some_and(|it| !refuses(it))
     };
     let is_correction = |it: &Writer| {
         let is_free = |at| {
@@ -69,9 +67,9 @@ pub(crate) fn are_only_approvers(
             .all(|it| is_theirs(ctx, it, name) && !it.writer.as_ref().is_some_and(is_correction))
 }
 
-/// The task whose vote has brought a change, or the call whose end has. None if the instance no longer knows.
+/// The task whose vote has brought a change, or the call whose end has.
 pub(super) fn written_at(ctx: &Ctx<'_>, writer: &Writer) -> Option<ElementIndex> {
-    let vote = ctx.state().decisions().iter().find(|it| it.revision == writer.vote);
+    let vote = ctx.state().decisions().get(writer.vote);
     let call = || ctx.state().effects().records().iter().find(|it| it.1.revision == writer.vote);
     vote.map(|it| it.element).or_else(|| Some(call()?.0.0))
 }

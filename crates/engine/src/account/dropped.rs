@@ -24,10 +24,9 @@ use crate::approval::lost_refusals::{is_going_back, is_retracted, is_undone_by_e
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate;
 use crate::event::{Automatic, BackKind, DebtKind, UndoneBy};
 use crate::instance::{Instance, Transition, Visit};
-use crate::{model, people};
+use crate::model;
 use reasons::{
     author, author_or_callers, firm_changes, is_firm, is_turned_by, reasons, reasons_since,
 };
@@ -90,9 +89,8 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
             && !waivers::covers(ctx, DebtKind::Decision, id);
         let reason = (has_refused && names.is_empty()).then(|| {
             let id = &ctx.element(node).id;
-            let has = if state.decisions_gap() > 0 { "may have" } else { "has" };
             format!(
-                "{id} lacks the approval, because it {has} refused and was left out after a change"
+                "{id} lacks the approval, because it has refused and was left out after a change"
             )
         });
         let names = names.iter().map(ToString::to_string).collect();
@@ -106,19 +104,16 @@ pub(super) fn owed(ctx: &Ctx<'_>) -> Vec<Entry> {
 /// submit without a change ends no refusal.
 fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     let (state, account, mut found) = (ctx.state(), ctx.state().account(), BTreeMap::new());
-    // A decision that the instance no longer keeps may be of any age, and a refusal.
-    let forgets = state.decisions_gap() > 0;
     for (node, (_, undone_at)) in state.lost_says() {
         let is_again = account.asked_again().any(|it| it == node);
-        if let Some(opening) = account.opening(node).filter(|_| is_again || forgets) {
-            let at = if is_again { opening.at } else { 0 };
-            let has_refusal = forgets && account.has_refusal();
+        if let Some(opening) = account.opening(node).filter(|_| is_again) {
+            let (at, has_refusal) = (opening.at, false);
             let (ends_with_refusal, is_undone_by_engine) = (false, true);
             let say = Say { at, undone_at, has_refusal, ends_with_refusal, is_undone_by_engine };
             found.insert(node, say);
         }
     }
-    for vote in state.decisions() {
+    for vote in state.decisions().iter() {
         let earlier = found.remove(&vote.element);
         if let Some(undone) = vote
             .undone
@@ -139,10 +134,10 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
     }
     found.retain(|node, it| {
         let is_left_over = || {
-            let is_own =
-                |vote: &Transition| state.decisions().contains(vote) && is_last_word(ctx, vote);
+            let is_own = |vote: &Transition| {
+                state.decisions().get(vote.revision) == Some(vote) && is_last_word(ctx, vote)
+            };
             objections::unanswered_at(ctx, *node).iter().any(is_own)
-                || (objections::may_have_forgotten(ctx, *node) && !is_correction(ctx, *node))
         };
         if account.has_refusal() && !it.ends_with_refusal && is_left_over() {
             (it.has_refusal, it.ends_with_refusal) = (true, true);
@@ -163,8 +158,7 @@ fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
     let has_changed =
         rests::changed(state, root, refused_at, 0).iter().any(|it| it.is_by_initiator);
     let leads = |from, to| can_reach(definition, [Point::Out(from)], None).contains(&Point::In(to));
-    let was_asked_too =
-        |it| state.decisions().iter().any(|vote| vote.element == it && vote.revision < refused_at);
+    let was_asked_too = |it| state.decisions().at(it).any(|vote| vote.revision < refused_at);
     let stands_in = |it: ElementIndex| {
         (has_changed && choices::is_guard(ctx, it))
             || (choices::is_approver(ctx, it)
@@ -229,8 +223,7 @@ fn with_refusal(ctx: &Ctx<'_>, calls: Vec<Called>) -> Vec<(Called, bool)> {
             let votes = there.state().decisions();
             let own = votes.iter().filter(is_lost).map(|it| guards(there, it.element));
             let below = with_refusal(there, objections::calls(there)).into_iter().map(|it| it.1);
-            let forgotten = objections::forgets(there.state(), 0).then_some(true);
-            let guards = own.chain(below).chain(forgotten).max();
+            let guards = own.chain(below).max();
             answered.extend(votes.iter().filter(|it| !is_retracted(it)).map(place));
             guards
         };
@@ -239,16 +232,6 @@ fn with_refusal(ctx: &Ctx<'_>, calls: Vec<Called>) -> Vec<(Called, bool)> {
         }
     }
     found.into_values().collect()
-}
-
-/// True for a task that the file gives to the initiator, and not to somebody whom it finds by her name.
-fn is_correction(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    let ElementKind::UserTask(task) = &ctx.element(node).kind else { return false };
-    let is_her = |text| {
-        let person = evaluate::text(ctx, Instance::ROOT_BRANCH, text);
-        person.is_ok_and(|it| ctx.state().initiator() == Some(&it))
-    };
-    task.names_people() && people::is_submission(ctx, node) && task.assignee.iter().all(is_her)
 }
 
 fn guards(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
@@ -288,27 +271,49 @@ fn is_last_word(ctx: &Ctx<'_>, vote: &Transition) -> bool {
         return false;
     }
     let until = vote.undone.as_ref().map_or(u64::MAX, |it| it.revision);
-    let all = ctx.state().decisions().iter();
-    let all = all.filter(|it| counts(it) || it.undone == vote.undone);
-    let is_renewed = |earlier: &Transition, (after, before): (u64, u64)| {
-        let mut between = all.clone().filter(|it| after < it.revision && it.revision < before);
-        let needs_all = rules_of(ctx, earlier.element).mode == Mode::All;
-        let by_anybody = earlier.revision == after && !needs_all;
-        between.any(|it| {
-            it.element == earlier.element && (by_anybody || it.operator == earlier.operator)
-        })
-    };
-    let mut before = all.clone().filter(|it| {
-        it.revision < vote.revision
-            && it.element != vote.element
-            && can_reach(ctx.model.definition(), [Point::Out(it.element)], None)
-                .contains(&Point::In(vote.element))
+    let (all, is_of_round) =
+        (ctx.state().decisions(), |it: &&Transition| counts(it) || it.undone == vote.undone);
+    let mut anew = Renewed::default();
+    for it in all.after(vote.revision).take_while(|it| it.revision < until).filter(is_of_round) {
+        anew.add(it);
+        if anew.answers(ctx, vote) {
+            return false;
+        }
+    }
+    let (mut leads, mut between) = (BTreeMap::new(), Renewed::default());
+    let mut before = all.before(vote.revision).filter(is_of_round).filter(|it| {
+        let reach = || can_reach(ctx.model.definition(), [Point::Out(it.element)], None);
+        it.element != vote.element
+            && *leads
+                .entry(it.element)
+                .or_insert_with(|| reach().contains(&Point::In(vote.element)))
     });
-    let since = (vote.revision, until);
-    !is_renewed(vote, since)
-        && !before.any(|it| {
-            is_renewed(it, since) || (refuses(it) && !is_renewed(it, (it.revision, vote.revision)))
-        })
+    !before.any(|it| {
+        let is_appealed = refuses(it) && !between.answers(ctx, it);
+        between.add(it);
+        is_appealed || anew.has(it)
+    })
+}
+
+/// Who has decided again, by node.
+#[derive(Default)]
+struct Renewed<'a>(BTreeMap<ElementIndex, BTreeSet<&'a str>>);
+
+impl<'a> Renewed<'a> {
+    fn add(&mut self, vote: &'a Transition) {
+        self.0.entry(vote.element).or_default().insert(&vote.operator);
+    }
+
+    /// True if the person of a vote has, at its node.
+    fn has(&self, vote: &Transition) -> bool {
+        self.0.get(&vote.element).is_some_and(|it| it.contains(&*vote.operator))
+    }
+
+    /// The same, or if anybody has at a node that does not need all.
+    fn answers(&self, ctx: &Ctx<'_>, vote: &Transition) -> bool {
+        self.has(vote)
+            || (self.0.contains_key(&vote.element) && rules_of(ctx, vote.element).mode != Mode::All)
+    }
 }
 
 /// True if a node has passed by such a rule, and nobody has decided there.
@@ -387,7 +392,7 @@ fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
             reasons(ctx, (node, guards(ctx, node)), outside.chain(inside).collect(), firm)
         };
         let (mut nodes, newer) = (BTreeMap::new(), decided.clone());
-        for vote in there.state().decisions() {
+        for vote in there.state().decisions().iter() {
             let node = earlier_call::same_node(there, vote.element, ctx);
             let is_open = |it: &ElementIndex| {
                 !newer.contains(it)

@@ -136,7 +136,7 @@ fn of_request(ctx: &Ctx<'_>, earlier: &[Key], changed: &[&String]) -> BTreeSet<S
     found.extend(earlier.last().and_then(|it| inside(ctx, *it, first)).into_iter().flatten());
     found.extend(set_before_lines(ctx, earlier, |there, name| {
         let vote = there.state().writer_of(name)?.vote;
-        Some(there.state().decisions().iter().find(|it| it.revision == vote)?.element)
+        Some(there.state().decisions().get(vote)?.element)
     }));
     found
 }

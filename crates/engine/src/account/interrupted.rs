@@ -227,7 +227,6 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
                 && (!objections::unanswered_at(ctx, *node).is_empty()
                     || objections::refusers(ctx, it.branch, *node).is_some()
                     || has_refused_before(ctx, *node)))
-            || (is_paid && objections::may_have_forgotten(ctx, *node))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at) && last.is_none_or(|last| last.number < visit) && counts
             })

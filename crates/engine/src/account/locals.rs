@@ -410,7 +410,7 @@ fn is_approved_in_vain(
     (branch, task): (LocalId, ElementIndex),
     (name, value): (&str, &Value),
 ) -> bool {
-    let vote = ctx.state().decisions().iter().last().filter(|it| it.revision > before.revision());
+    let vote = ctx.state().decisions().last().filter(|it| it.revision > before.revision());
     vote.is_some_and(|it| it.element == task && is_approval(it.decision.as_deref()))
         && before.holder_around(branch, name).is_some()
         && is_sent(before, branch, ctx.element(task), (name, value))

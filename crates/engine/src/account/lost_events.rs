@@ -97,7 +97,7 @@ fn last_say(ctx: &Ctx<'_>, node: ElementIndex) -> Option<(u64, bool)> {
         let is_yes = !called::inside(ctx, *children.last()?, objects)?;
         return (call.state == EffectState::Done).then_some((call.revision, is_yes));
     }
-    let last = state.decisions().iter().rfind(|it| it.element == node && it.revision > opened)?;
+    let last = state.decisions().at(node).next_back().filter(|it| it.revision > opened)?;
     Some((last.revision, last.decision.as_deref().is_none_or(is_yes)))
 }
 

@@ -56,10 +56,7 @@ pub(crate) fn unanswered_people(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<S
     }
     let behind = can_reach(ctx.model.definition(), [Point::Out(node)], Some(node));
     found.retain(|refusal| {
-        let mut later = all
-            .iter()
-            .filter(|it| it.revision > refusal.revision)
-            .skip_while(|it| it.element != node);
+        let mut later = all.after(refusal.revision).skip_while(|it| it.element != node);
         !later.any(|it| behind.contains(&Point::In(it.element)))
     });
     found.into_iter().map(|it| it.operator).collect()
@@ -76,36 +73,7 @@ pub(crate) fn needs_person(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -
         (undoer(it).is_some() || it.undone.as_ref().is_some_and(is_moved)) && objects(ctx, node, it)
     };
     rules_of(ctx, node).on_reject != OnReject::Line
-        && (!unanswered(ctx, node, counts).is_empty()
-            || may_have_forgotten(ctx, node)
-            || refusers(ctx, branch, node).is_some())
-}
-
-/// True if what people have said at a node was undone since the last new submit, and a refusal may be among the
-/// decisions that the instance, or an earlier one of its call, no longer keeps.
-pub(super) fn may_have_forgotten(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    let state = ctx.state();
-    let finished = finished(state, node).map(|it| it.gave).max();
-    let since = state.account().submitted_at().max(finished.unwrap_or(0));
-    let of_call = |there: &Ctx<'_>, shared: Shared| shared.request && forgets(there.state(), 0);
-    let may_have_objected = state.has_had_objection(node) || state.account().called(node).is_some();
-    (may_have_objected
-        && state.lost_say_at(node).is_some_and(|it| it.1 > since)
-        && forgets(state, since))
-        || (finished.is_none() && earlier_call::replaced(ctx, of_call).contains(&true))
-}
-
-/// True if an instance may have forgotten a refusal that was made or undone after a revision.
-pub(super) fn forgets(state: &Instance, since: u64) -> bool {
-    state.account().has_refusal() && state.decisions_gap() > since
-}
-
-/// The same for a called instance, and all below it.
-fn forgets_in(ctx: &Ctx<'_>, child: Key) -> bool {
-    let read = |there: &Ctx<'_>| {
-        forgets(there.state(), 0) || calls(there).iter().any(|it| forgets_in(there, it.child))
-    };
-    inside(ctx, child, read).unwrap_or(true)
+        && (!unanswered(ctx, node, counts).is_empty() || refusers(ctx, branch, node).is_some())
 }
 
 /// The visits in which people have decided a node.
@@ -123,9 +91,7 @@ pub(crate) fn unanswered(
 ) -> Vec<Transition> {
     let of_call = |there: &Ctx<'_>, shared: Shared| {
         let node = earlier_call::same_node(ctx, node, there).filter(|_| shared.request)?;
-        Some(Vec::from_iter(
-            there.state().decisions().iter().filter(|it| it.element == node).cloned(),
-        ))
+        Some(Vec::from_iter(there.state().decisions().at(node).cloned()))
     };
     let (state, finished) = (ctx.state(), Vec::from_iter(finished(ctx.state(), node)));
     let is_answered = |vote: &Transition, since: u64| {
@@ -137,10 +103,8 @@ pub(crate) fn unanswered(
         vote.undone.as_ref().is_none_or(|it| it.revision > state.account().submitted_at())
             || is_same_request(ctx, Instance::ROOT_BRANCH, node, vote.revision)
     };
-    let own = state
-        .decisions()
-        .iter()
-        .filter(|it| it.element == node && !is_answered(it, it.revision) && is_of_request(it));
+    let own = state.decisions().at(node);
+    let own = own.filter(|it| !is_answered(it, it.revision) && is_of_request(it));
     // Somebody in a temporary step, or who was added, speaks only for themselves.
     let speaks_for_all = |vote: &Transition| {
         rules_of(ctx, node).mode == Mode::Any
@@ -194,18 +158,21 @@ pub(super) struct Refused {
 /// Picks the tasks and calls that count.
 type Pick = fn(&Ctx<'_>, ElementIndex) -> bool;
 
-/// Those of an instance itself.
+/// Those of an instance itself. Those at nodes that a migration has dropped always count.
 pub(super) fn refusals(ctx: &Ctx<'_>, counts: Pick) -> Vec<Refused> {
     let state = ctx.state();
-    let refused = |vote: &Transition| {
-        let absent = state.ever_covered_by(vote.element, &vote.operator);
-        let people = absent.chain([vote.operator.as_str()]).map(str::to_owned).collect();
+    let refused = |vote: &Transition, absent: Vec<&str>| {
+        let people = absent.into_iter().chain([&*vote.operator]).map(str::to_owned).collect();
         Refused { people, at: vote.at, revision: vote.revision }
     };
-    let all = state.decisions().iter();
-    all.filter(|it| refuses(it) && !is_retracted(it) && counts(ctx, it.element))
-        .map(refused)
-        .collect()
+    let stands = |it: &&Transition| refuses(it) && !is_retracted(it);
+    let own = state.decisions().iter().filter(stands).filter(|it| counts(ctx, it.element));
+    let own = own.map(|it| refused(it, state.ever_covered_by(it.element, &it.operator).collect()));
+    let dropped = state.dropped_decisions().iter().filter(stands).map(|vote| {
+        let note = state.account().rules().and_then(|it| it.notes.get(&vote.revision));
+        refused(vote, note.iter().flat_map(|it| &it.in_place_of).map(|it| &*it.user).collect())
+    });
+    own.chain(dropped).collect()
 }
 
 /// Those in a called instance, and in all below it.
@@ -219,7 +186,7 @@ pub(super) fn refusals_in(ctx: &Ctx<'_>, child: Key, counts: Pick) -> Vec<Refuse
 }
 
 /// True if a person has returned the request since a revision, or if they or their stand-in have refused it, here
-/// or in a call. Also true if nobody knows any more.
+/// or in a call.
 pub(crate) fn has_objected(ctx: &Ctx<'_>, person: &str, since: u64) -> bool {
     let has_returned = |vote: &Transition| {
         let is_return =
@@ -228,11 +195,8 @@ pub(crate) fn has_objected(ctx: &Ctx<'_>, person: &str, since: u64) -> bool {
     };
     let own = refusals(ctx, |_, _| true).into_iter().filter(|it| it.revision > since);
     let (state, later) = (ctx.state(), calls(ctx));
-    let mut later = later.iter().filter(|it| it.at > since);
-    let mut all = own.chain(later.clone().flat_map(|it| refusals_in(ctx, it.child, |_, _| true)));
-    state.decisions().iter().any(has_returned)
-        || state.decisions_gap().min(state.account().cut_at()) > since
-        || forgets(state, since)
-        || later.any(|it| forgets_in(ctx, it.child))
+    let later = later.iter().filter(|it| it.at > since);
+    let mut all = own.chain(later.flat_map(|it| refusals_in(ctx, it.child, |_, _| true)));
+    state.decisions().iter().chain(state.dropped_decisions()).any(has_returned)
         || all.any(|it| it.people.iter().any(|it| it == person))
 }

@@ -213,19 +213,7 @@ fn dropped(ctx: &Ctx<'_>) -> Vec<String> {
     let holds = valid_decisions::held(ctx.model, state);
     let cashiers =
         of_people(ctx).filter(|it| !holds.contains_key(&it.revision)).map(|it| id(ctx, it));
-    jobs.chain(cashiers).chain(forgotten(ctx, &holds)).collect()
-}
-
-/// The tasks that pay and were undone, if the instance no longer keeps what was decided there.
-fn forgotten(ctx: &Ctx<'_>, holds: &valid_decisions::Held) -> Vec<String> {
-    let state = ctx.state();
-    let lost = state.lost_approvals().filter(|&(node, vote)| {
-        pays(ctx.element(node))
-            && state.decisions_gap() >= vote
-            && !holds.contains_key(&vote)
-            && !is_refunded(ctx, node, vote)
-    });
-    lost.map(|it| ctx.element(it.0).id.clone()).collect()
+    jobs.chain(cashiers).collect()
 }
 
 /// The nodes before a branch whose payments were broken off, each with the revision of that.

@@ -475,7 +475,7 @@ struct Write<'w> {
 /// True for a result of an undone step, unless a guard of it has approved the value that it has.
 fn is_left_behind(ctx: &Ctx<'_>, write: &Write<'_>, undone: &[ElementIndex]) -> bool {
     let vote = write.change.writer.as_ref().map(|it| it.vote);
-    let decided = ctx.state().decisions().iter().find(|it| Some(it.revision) == vote);
+    let decided = vote.and_then(|it| ctx.state().decisions().get(it));
     // The way behind a task stays only if the task gives what it gave.
     let is_made_again = |at: ElementIndex| {
         let mut visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);

@@ -207,8 +207,7 @@ fn has_gone_on(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, later: &[&Visit]) 
 /// who follows anyway has to guard as much.
 fn stands_in(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, other: &Visit) -> bool {
     let (state, definition, at) = (ctx.state(), ctx.model.definition(), other.element);
-    let was_asked = state.decisions().iter().any(|it| it.element == at && it.revision < word.at)
-        || (state.decisions_gap() > 0 && other.number > 1)
+    let was_asked = state.decisions().at(at).any(|it| it.revision < word.at)
         || objections::calls(ctx).iter().any(|it| it.call == at && it.at < word.at);
     if was_asked
         || !interrupted::has_approved(ctx, other)

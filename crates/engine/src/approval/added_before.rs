@@ -98,8 +98,7 @@ fn follow_words(
         // The local variables of another branch are gone, so their sources count.
         let is_same_item = objections::is_same_item(ctx, branch, node, word.until);
         let branch = if then == branch { branch } else { Instance::ROOT_BRANCH };
-        let mut retracted = state.decisions().iter().filter(|it| lost_refusals::is_retracted(it));
-        if retracted.any(|it| it.revision == word.until)
+        if state.decisions().get(word.until).is_some_and(lost_refusals::is_retracted)
             || !(is_same_item || objections::is_same_request(ctx, branch, node, word.until))
             // Whoever approves with a change has not approved the value that they found.
             || word.approved_at.is_some_and(|it| !rests::of_vote(ctx, branch, node, it).is_empty())

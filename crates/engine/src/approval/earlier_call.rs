@@ -427,19 +427,10 @@ pub(super) fn was_given_shared_work(ctx: &Ctx<'_>, node: ElementIndex, person: &
     ctx.state().was_given_shared_work(node, person) || Earlier::at(ctx, node, read).contains(&true)
 }
 
-/// True if something holds for one of the instances that have come to a node.
-pub(super) fn any_at(ctx: &Ctx<'_>, node: ElementIndex, holds: impl Fn(&Instance) -> bool) -> bool {
-    let read = |there: &Ctx<'_>, node| {
-        there.state().account().opening(node).filter(|_| holds(there.state()))
-    };
-    !Earlier::at(ctx, node, read).is_empty()
-}
-
 /// The decisions at a node, oldest first.
 pub(super) fn decisions_at(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Transition> {
     let found = Earlier::at(ctx, node, |there, node| {
-        let decisions = there.state().decisions().iter();
-        Some(Vec::from_iter(decisions.filter(|it| it.element == node).cloned()))
+        Some(Vec::from_iter(there.state().decisions().at(node).cloned()))
     });
     found.into_iter().rev().flatten().collect()
 }

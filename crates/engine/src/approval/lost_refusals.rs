@@ -1,6 +1,7 @@
 //! A change voids votes, and when the engine goes back by itself, an open task ends with its votes. Silence does
 //! not overrule an objection among them, and neither does a colleague who is quicker.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -13,9 +14,7 @@ use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::element::repetition;
 use crate::event::{AssignedHow, BackKind, UndoneBy, VotePart};
-use crate::instance::{
-    AddedApprover, Instance, ItemState, Measure, Task, Transition, Visit, WorkItem,
-};
+use crate::instance::{AddedApprover, Instance, ItemState, Measure, Task, Transition, WorkItem};
 use crate::key::LocalId;
 use crate::people::Opening;
 use crate::people::gaps::counts_everybody;
@@ -69,14 +68,21 @@ fn lost_at(
     counts: Objection,
 ) -> BTreeSet<String> {
     let state = ctx.state();
+    let earlier = earlier_call::decisions_at(ctx, node);
+    if earlier.is_empty() && !state.has_had_objection(node) {
+        return BTreeSet::new();
+    }
     let is_again = added_before::is_done_again(ctx, node);
+    let standing = LazyCell::new(|| {
+        let votes = state.visits_that_stand().into_iter().flat_map(|it| &it.1.decided);
+        BTreeSet::from_iter(votes.map(|it| it.revision))
+    });
     // A decision is marked as undone only at the end of the step.
     let is_just_undone = |it: &Transition| {
-        let stands = |visit: &Visit| visit.decided.iter().any(|own| own.revision == it.revision);
         it.undone.is_none()
             && it.revision < state.account().cut_at()
             && state.item(it.task).is_none()
-            && !state.visits_that_stand().iter().any(|visit| stands(visit.1))
+            && !standing.contains(&it.revision)
     };
     let is_of_round = |it: &&Transition| {
         let is_here = open.is_some_and(|task| task.items.contains_key(&it.task));
@@ -84,8 +90,7 @@ fn lost_at(
             || (is_again
                 && (is_undone_by_engine(it) || !counts(ctx, node, it) || is_just_undone(it)))
     };
-    let own = state.decisions().iter().filter(|it| it.element == node).filter(is_of_round);
-    let earlier = earlier_call::decisions_at(ctx, node);
+    let own = state.decisions().at(node).filter(is_of_round);
     let mut objectors = BTreeSet::new();
     for it in earlier.iter().chain(own).filter(|it| !is_retracted(it)) {
         match counts(ctx, node, it) {
@@ -300,17 +305,6 @@ pub(crate) fn word_of(ctx: &Ctx<'_>, id: LocalId) -> String {
             ItemState::Decided { by, decision, opinion, at, revision, carried };
     }
     vote::if_silence_approves(rules_of(ctx.model, &state.activities()[&id]), &task)
-}
-
-/// True if the engine has gone back to before a task, and a refusal may be among the decisions that the instance, or
-/// an earlier one of its call, no longer keeps.
-pub(crate) fn may_have_forgotten_one(ctx: &Ctx<'_>, task: LocalId) -> bool {
-    let (state, node) = (ctx.state(), ctx.state().activities()[&task].element);
-    let forgets = |it: &Instance| it.decisions_gap() > 0 && it.account().has_refusal();
-    (forgets(state)
-        && state.has_had_objection(node)
-        && state.account().asked_again().any(|it| it == node))
-        || earlier_call::any_at(ctx, node, forgets)
 }
 
 pub(crate) fn refuses(decision: &Transition) -> bool {

@@ -23,7 +23,7 @@ pub(crate) fn tell(ctx: &mut Ctx<'_>, before: &Instance) {
     if !ctx.events().iter().any(|event| may_undo(before, event)) {
         return;
     }
-    let (was, holds) = (held(ctx.model, before), held(ctx.model, ctx.state()));
+    let holds = held(ctx.model, ctx.state());
     let (operation, operator) = match undoer(ctx.events()) {
         (UndoneBy::Rework | UndoneBy::Cancelled, _) if has_dropped_kept(ctx, before) => {
             (UndoneBy::Back(BackKind::Return), None)
@@ -31,7 +31,7 @@ pub(crate) fn tell(ctx: &mut Ctx<'_>, before: &Instance) {
         found => found,
     };
     let operator = operator.map(str::to_owned);
-    tell_changes(ctx, &was, holds, operation, operator);
+    tell_changes(ctx, holds, operation, operator);
 }
 
 /// Reads the instance with the decisions marked that this step has undone or brought back so far. A flow that has gone
@@ -45,7 +45,7 @@ pub(crate) fn as_told<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>) -> T) -> T {
     (told.clock, told.is_preview, told.ignores_rules) =
         (ctx.clock, ctx.is_preview, ctx.ignores_rules);
     let ((operation, operator), holds) = (undoer(ctx.events()), held(ctx.model, ctx.state()));
-    tell_changes(&mut told, &holds.clone(), holds, operation, operator.map(str::to_owned));
+    tell_changes(&mut told, holds, operation, operator.map(str::to_owned));
     read(&told)
 }
 
@@ -66,50 +66,44 @@ fn has_dropped_kept(ctx: &Ctx<'_>, before: &Instance) -> bool {
 /// The caller of this instance, which is over, went back to before its call: nothing holds that was decided
 /// here.
 pub(crate) fn let_go(ctx: &mut Ctx<'_>, operator: &str) {
-    let was = held(ctx.model, ctx.state());
     let (by, operator) = (UndoneBy::Back(BackKind::ByCaller), Some(operator.to_owned()));
-    tell_changes(ctx, &was, Held::new(), by, operator);
+    tell_changes(ctx, Held::new(), by, operator);
 }
 
 /// The caller came straight back to behind the call: what was decided here holds again.
 pub(crate) fn hold_again(ctx: &mut Ctx<'_>) {
-    let (was, holds) = (held(ctx.model, ctx.state()), standing(ctx.model, ctx.state()));
-    tell_changes(ctx, &was, holds, UndoneBy::Back(BackKind::ByCaller), None);
+    let holds = standing(ctx.model, ctx.state());
+    tell_changes(ctx, holds, UndoneBy::Back(BackKind::ByCaller), None);
 }
 
-fn tell_changes(
-    ctx: &mut Ctx<'_>,
-    was: &Held,
-    held: Held,
-    operation: UndoneBy,
-    operator: Option<String>,
-) {
+fn tell_changes(ctx: &mut Ctx<'_>, held: Held, operation: UndoneBy, operator: Option<String>) {
     let (mut undone, mut again) = (Vec::new(), Vec::new());
-    for decision in ctx.state().decisions() {
+    for decision in ctx.state().decisions().iter() {
         match (held.contains_key(&decision.revision), &decision.undone) {
             (false, None) => undone.push(decision.revision),
             (true, Some(_)) => again.push(decision.revision),
             (true, None) | (false, Some(_)) => {}
         }
     }
-    // Decisions that the instance no longer keeps can't be named.
-    let kept = ctx.state().decisions().front().map_or(0, |decision| decision.revision);
-    let older =
-        |held: &Held| -> Vec<u64> { held.range(..kept).map(|(revision, _)| *revision).collect() };
-    let is_older = ctx.state().decisions_gap() > 0 && older(&held) != older(was);
     let newest = held.into_values().next_back().map(|held| {
         // A vote that was carried over is known by the work item in which it was made.
-        let decisions = &mut ctx.state().decisions().iter();
-        let cast = decisions.find(|it| it.revision == held.revision).unwrap_or(&held);
+        let cast = ctx.state().decisions().get(held.revision).unwrap_or(&held);
         Transition { undone: None, changed: cast.revision, ..cast.clone() }
     });
     let is_known = newest.as_ref() == ctx.state().last_transition();
-    if undone.is_empty() && again.is_empty() && is_known && !is_older {
+    if undone.is_empty() && again.is_empty() && is_known {
         return;
     }
     let operator = operator.filter(|operator| !operator.is_empty());
-    let told =
-        DecisionsUndone { undone, again, is_older, newest, operation, operator, at: ctx.now };
+    let told = DecisionsUndone {
+        undone,
+        again,
+        is_older: false,
+        newest,
+        operation,
+        operator,
+        at: ctx.now,
+    };
     ctx.emit(told);
 }
 
@@ -152,17 +146,7 @@ pub(crate) fn held(model: &Model, state: &Instance) -> Held {
 
 /// Decisions that stand here, whatever the caller does.
 fn standing(model: &Model, state: &Instance) -> Held {
-    // Compensation handlers are on no path, but decisions in them count too.
-    let undoing = state.regions().iter().filter(|(_, visit)| {
-        let is_alone = visit.parent.is_some_and(|parent| state.branch(parent).path.is_empty());
-        is_alone
-            && visit.element.is_some_and(|element| compensation::is_only_for_it(model, element))
-    });
-    let undoing = state.visits_in(undoing.map(|(id, _)| *id).collect());
-    let visits = state.visits_that_stand().into_iter().chain(undoing);
-    let passed = visits.flat_map(|(_, visit)| visit.decided.iter().cloned());
-    let open = state.activities().keys().flat_map(|id| state.votes_of(*id));
-    passed.chain(open).map(|decision| (decision.revision, decision)).collect()
+    state.held_decisions(|element| compensation::is_only_for_it(model, element))
 }
 
 /// The operation that undid the decisions of a step, and the person.

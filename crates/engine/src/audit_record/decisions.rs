@@ -6,7 +6,6 @@ use serde_json::{Value as Json, json};
 use super::history::History;
 use super::parts::{self, bare, time};
 use crate::account::{self, weight};
-use crate::approval::valid_decisions;
 use crate::data::fields::columns;
 use crate::instance::DECISION;
 use crate::{
@@ -238,20 +237,15 @@ impl History {
 
     /// Looks at this fact after it is applied.
     pub(super) fn note_undone(&mut self, told: &DecisionsUndone) {
-        // The fact names only the decisions that the instance still keeps.
-        let kept = self.state.decisions().front().map_or(0, |it| it.revision);
-        let held = told.is_older.then(|| valid_decisions::held(&self.model, &self.state));
         let how = told.operation.as_str();
         let undone = bare(json!({"how": how, "by": told.operator, "at": time(told.at)}));
         for (revision, at) in &self.decisions {
-            let counts = match &held {
-                Some(held) if *revision < kept => held.contains_key(revision),
-                _ if told.undone.contains(revision) => false,
-                _ if told.again.contains(revision) => true,
-                _ => continue,
+            let decision = self.state.decisions().get(*revision);
+            let Some(decision) = decision.filter(|it| it.changed == self.state.revision()) else {
+                continue;
             };
             let Some(entry) = self.entries[*at].as_object_mut() else { continue };
-            if counts {
+            if decision.undone.is_none() {
                 entry.remove("undone");
             } else {
                 entry.entry("undone").or_insert_with(|| undone.clone());

@@ -137,7 +137,7 @@ pub struct DecisionsUndone {
     pub undone: Vec<u64>,
     /// Revisions of decisions that count again.
     pub again: Vec<u64>,
-    /// True if the change also concerns decisions that the instance no longer keeps.
+    /// True if the change also concerns decisions that are not named. 0.1.0 names only the newest 20.
     pub is_older: bool,
     /// The newest decision that counts.
     pub newest: Option<Transition>,

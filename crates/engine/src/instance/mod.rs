@@ -6,6 +6,7 @@
 
 mod account;
 mod apply;
+mod decided;
 mod decision;
 mod effects;
 mod measure;
@@ -18,6 +19,7 @@ pub use account::ImportOrigin;
 pub(crate) use account::{
     AddedApprover, Change, Given, Objection, Occasion, Opening, Writer, is_digest, kept,
 };
+pub use decided::Decisions;
 pub(crate) use decision::{DECISION, OUTCOME_VARIABLES};
 pub(crate) use effects::{Doer, EffectRecord, EffectState, JobKey, VisitId};
 pub use measure::{Measure, Measured};
@@ -26,7 +28,7 @@ pub use shared_map::SharedMap;
 pub use task::{Added, Carried, Duty, ItemState, Task, WorkItem};
 pub use variables::Holder;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, FlowIndex, Receiver};
@@ -79,10 +81,8 @@ pub struct Instance {
     suspension: Option<Suspension>,
     copies: Vec<Copy>,
     inserted: BTreeMap<LocalId, InsertedStep>,
-    /// The newest decisions of people, oldest first, undone ones included.
-    decisions: VecDeque<Transition>,
-    /// The last revision that changed a decision which is no longer in this list; 0 if there is
-    /// none.
+    decisions: Decisions,
+    /// The last revision that changed a decision which a standing does not show; 0 if there is none.
     decisions_gap: u64,
     acknowledge: Option<Acknowledge>,
     caller_path: Option<CallerPath>,
@@ -520,7 +520,7 @@ pub struct PastOutcome {
     pub last: Option<Transition>,
 }
 
-/// A decision of a person. It is kept for callers that have to repair their data.
+/// A decision of a person.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transition {
     /// The work item.

@@ -1,14 +1,14 @@
 //! Functions that read an [`Instance`]. Nothing here changes it.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::ElementIndex;
 use uuid::Uuid;
 
 use super::{
-    Acknowledge, Activity, ActivityState, Branch, Copy, Incident, Instance, Job, Kept, Measure,
-    PastOutcome, Place, Region, SharedMap, Task, Transition, WorkItem, Write,
+    Acknowledge, Activity, ActivityState, Branch, Copy, Decisions, Incident, Instance, Job, Kept,
+    Measure, PastOutcome, Place, Region, SharedMap, Task, Transition, WorkItem, Write,
 };
 use crate::command::DefinitionRef;
 use crate::event::{
@@ -377,13 +377,13 @@ impl Instance {
         &self.inserted
     }
 
-    /// The newest decisions of people, oldest first, undone ones included.
+    /// The decisions of people, undone ones included.
     #[must_use]
-    pub fn decisions(&self) -> &VecDeque<Transition> {
+    pub fn decisions(&self) -> &Decisions {
         &self.decisions
     }
 
-    /// The last revision that changed a decision which is not among [`Self::decisions`]; 0 if there
+    /// The last revision that changed a decision which is not among [`Decisions::shown`]; 0 if there
     /// is none.
     #[must_use]
     pub fn decisions_gap(&self) -> u64 {

@@ -91,6 +91,14 @@ impl<K: Ord + Clone, V: Clone, N: Default + Clone> SharedMap<K, V, N> {
         self.pages[page..].iter().flat_map(|page| page.iter()).skip(at)
     }
 
+    /// The entries before a key, from the last to the first.
+    pub(super) fn iter_before(&self, key: K) -> impl Iterator<Item = (&K, &V)> {
+        let (page, Ok(at) | Err(at)) = self.find(&key);
+        let own = self.pages.get(page).into_iter().flat_map(move |it| &it.entries[..at]);
+        let earlier = self.pages[..page].iter().flat_map(|it| &it.entries);
+        earlier.chain(own).rev().map(|(key, value)| (key, value))
+    }
+
     pub(super) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let (page, at) = self.find(key);
         at.ok().map(|at| &mut self.change(page)[at].1)

@@ -88,7 +88,7 @@ impl<'s> Passed<'s> {
         let mut own = self.visit.decided.iter().filter(|it| it.operator == user);
         let units = self.done.vote.iter().flat_map(|vote| &vote.units);
         let is_alone = units.filter(|unit| unit.part != VotePart::Assist).count() < 2;
-        let first = ctx.state().decisions().front().map(|it| it.element);
+        let first = ctx.state().decisions().first().map(|it| it.element);
         own.any(|it| it.decision.as_deref() == Some("submit"))
             || rules_of(ctx, self.element()).participants.is_empty()
             || (is_alone && first == Some(self.element()))

@@ -52,10 +52,7 @@ pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec
 fn was_sent_back(desk: &Desk<'_, '_>, units: &[UnitSpec]) -> bool {
     let state = desk.ctx.state();
     let Some(opening) = state.account().opening(desk.element) else { return false };
-    let mut said = state
-        .decisions()
-        .iter()
-        .filter(|it| it.element == desk.element && it.revision > opening.at);
+    let mut said = state.decisions().after(opening.at).filter(|it| it.element == desk.element);
     said.any(|it| objects(desk.ctx, desk.element, it))
         || units
             .iter()
@@ -102,9 +99,8 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
         return None;
     }
     // A vote counts here even if it did not change the result of its task, or was undone.
-    let is_opposed = state.decisions().iter().any(|it| {
-        let opposes = |word: &str| it.element == desk.element && !crate::is_yes(word);
-        it.revision > found_voice.revision && it.decision.as_deref().is_some_and(opposes)
+    let is_opposed = state.decisions().after(found_voice.revision).any(|it| {
+        it.element == desk.element && it.decision.as_deref().is_some_and(|it| !crate::is_yes(it))
     });
     // If an approval counted because of an earlier one, it is as old as that one.
     let mut first = found_voice;

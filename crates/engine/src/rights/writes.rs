@@ -162,7 +162,7 @@ fn nodes_of_inserters(state: &Instance, step: LocalId) -> BTreeSet<ElementIndex>
             continue;
         }
         inserters.insert(by);
-        let decided = visits().flat_map(|it| &it.decided).map(|it| &**it).chain(state.decisions());
+        let decided = state.decisions().iter();
         nodes.extend(decided.filter(|it| it.operator == *by && it.at >= *at).map(|it| it.element));
         let takes_part = |task: &LocalId| {
             let mut items = state.task(*task).into_iter().flat_map(|it| it.items.values());

@@ -223,8 +223,6 @@ fn who_must_decide(
         Some("an approval needs a signature")
     } else if returns || lost_refusals::has_one(ctx, id) {
         Some(UNANSWERED)
-    } else if lost_refusals::may_have_forgotten_one(ctx, id) {
-        Some("somebody may have refused the earlier values")
     } else if vote::needs_one_who_is_gone(rules, task, speaks_for, is_gone) {
         Some("it is the turn of somebody who has left or is not known")
     } else {

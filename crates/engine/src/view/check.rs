@@ -42,7 +42,7 @@ pub fn check(model: &Model, state: &Instance) -> Vec<String> {
 /// A decision is marked as undone exactly if no valid visit and no open task has it.
 fn decisions(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
     let held = valid_decisions::held(model, state);
-    for decision in state.decisions() {
+    for decision in state.decisions().iter() {
         if held.contains_key(&decision.revision) == decision.undone.is_some() {
             wrong.push(format!("what undid it, if anything did, is not known of {decision:?}"));
         }

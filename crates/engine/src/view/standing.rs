@@ -419,7 +419,7 @@ impl Standing {
                 .collect(),
             suspension: instance.suspension().cloned(),
             unacknowledged: instance.acknowledge().is_some(),
-            decisions: instance.decisions().iter().map(transition).collect(),
+            decisions: instance.decisions().shown().into_iter().map(transition).collect(),
             decisions_gap: instance.decisions_gap(),
             current: current(model, instance, current_max),
             current_count: count(current_count(model, instance)),

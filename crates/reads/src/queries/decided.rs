@@ -63,8 +63,8 @@ impl Reading<'_> {
             decided.note(revision, &event);
         }
         facts.check()?;
-        // The newest decisions may be older than these facts.
-        for kept in instance.decisions() {
+        // Decisions may be older than these facts.
+        for kept in instance.decisions().iter() {
             decided.revisions.insert((kept.task, kept.at), kept.revision);
             decided.undone.extend(kept.undone.clone().map(|it| (kept.revision, it)));
         }

@@ -136,11 +136,8 @@ fn is_by_bystander(ctx: &Ctx<'_>, visits: &[&Visit], change: &Change, name: &str
 
 /// True for the vote of a task that gives a variable, even if it is undone.
 fn is_of_task(ctx: &Ctx<'_>, vote: Option<u64>, name: &str) -> bool {
-    ctx.state().decisions().iter().any(|it| {
-        Some(it.revision) == vote
-            && said::gives(ctx, it.element, name)
-            && !said::is_request(ctx, it, name)
-    })
+    vote.and_then(|it| ctx.state().decisions().get(it))
+        .is_some_and(|it| said::gives(ctx, it.element, name) && !said::is_request(ctx, it, name))
 }
 
 /// The one among some visits that has approved with a vote.

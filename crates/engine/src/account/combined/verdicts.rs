@@ -22,7 +22,7 @@ use crate::data::evaluate::{self, DECISIONS};
 use crate::element::handler::{self, Phase};
 use crate::element::{event_sub_process, repetition};
 use crate::event::DebtKind;
-use crate::instance::{DECISION, Holder, Instance, Transition, Visit, is_digest};
+use crate::instance::{DECISION, Holder, Instance, Visit, is_digest};
 use crate::key::LocalId;
 use crate::{APPROVE, REJECT, is_refusal, model};
 
@@ -234,7 +234,7 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
     let vote = last.and_then(|it| it.writer.as_ref()).or(state.writer_of(name)).map(|it| it.vote);
     let mut refusals =
         choices::all(ctx).filter_map(|it| verdict::variable(ctx.element(it), REJECT));
-    let is_by_vote = |it: &Transition| Some(it.revision) == vote && binds(ctx, it.element, name);
+    let voted_at = vote.and_then(|it| state.decisions().get(it)).map(|it| it.element);
     let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
     let since = Vec::from_iter(way.filter(|it| it.gave > undecided.at));
     let has_sent_it = |it: &&Visit| {
@@ -262,7 +262,7 @@ fn is_left_over(ctx: &Ctx<'_>, branch: LocalId, name: &str, undecided: &Say) -> 
         && !since.iter().any(|it| is_deputy(ctx, it, name))
         && (!state.has_changed_since_start(name)
             || writer(ctx, name).is_some()
-            || state.decisions().iter().any(is_by_vote)
+            || voted_at.is_some_and(|it| binds(ctx, it, name))
             || is_sent_elsewhere()
             || pairs.any(is_by_error))
 }

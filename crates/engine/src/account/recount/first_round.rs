@@ -163,9 +163,8 @@ impl Rounds<'_, '_> {
     /// call.
     fn is_of_request(&self, change: &Change, name: &str) -> bool {
         let (ctx, state) = (self.ctx, self.ctx.state());
-        let is_before = |vote: u64| {
-            state.decisions().iter().any(|it| it.revision == vote && !self.is_behind(it.element))
-        };
+        let is_before =
+            |vote: u64| state.decisions().get(vote).is_some_and(|it| !self.is_behind(it.element));
         let counts = change.writer.as_ref().is_some_and(|it| match &*it.person {
             "" => called::was_submitted_in(ctx, it.vote, name),
             person => it.is_submit || Some(person) == state.initiator() || is_before(it.vote),

@@ -11,7 +11,7 @@ use crate::account::{Point, by_people, called, calls, can_approve, can_reach, ch
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{Change, DECISION, Holder, Instance, Transition, Visit};
+use crate::instance::{Change, DECISION, Holder, Instance, Visit};
 use crate::key::Key;
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
@@ -103,11 +103,7 @@ fn is_prepared(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
         || state.account().changes_at(0).filter(|it| it.1.before.iter().any(|it| &*it.0 == name));
     writes().next().filter(|_| !is_verdict(ctx, name)).is_some_and(|(at, change)| {
         let vote = change.writer.as_ref().map_or(at, |it| it.vote);
-        let has_seen = |it: &Transition| it.element == node && it.revision >= vote;
-        let was_decided = || {
-            let mut standing = state.visits_that_stand().into_iter().flat_map(|it| &it.1.decided);
-            state.decisions().iter().any(has_seen) || standing.any(|it| has_seen(it))
-        };
+        let was_decided = || state.decisions().at(node).any(|it| it.revision >= vote);
         (at < opened_at(ctx, node) || was_decided())
             && writes().any(|it| is_entered(ctx, it.1, name))
     })
@@ -178,8 +174,7 @@ fn is_filled_in_own_rework(ctx: &Ctx<'_>, name: &str) -> bool {
     let Some((request, sent)) = sent.filter(|_| counts()) else { return false };
     // A line with `rework` has taken its round off the way, so the votes tell where people were asked.
     let visits = Vec::from_iter(ctx.state().visits_that_stand().into_iter().map(|it| it.1));
-    let standing = visits.iter().flat_map(|it| &it.decided).map(AsRef::as_ref);
-    let votes = standing.chain(ctx.state().decisions()).filter(|it| it.revision <= sent);
+    let votes = || ctx.state().decisions().before(sent + 1);
     let is_hers = |node: &ElementIndex| request.tasks.contains_key(node);
     let definition = ctx.model.definition();
     let is_rework = |task: &ElementIndex| {
@@ -190,11 +185,11 @@ fn is_filled_in_own_rework(ctx: &Ctx<'_>, name: &str) -> bool {
             && (ctx.state().visits(*task) > 1 || definition.start.is_none_or(is_optional))
             && !writers.any(|it| it.is_submit)
     };
-    let rework = votes.clone().max_by_key(|it| it.revision).map(|it| it.element).filter(is_rework);
+    let rework = votes().next().map(|it| it.element).filter(is_rework);
     let ahead = can_reach(definition, rework.map(Point::Out), None);
     let passed =
         visits.iter().filter(|it| it.gave <= sent && (it.done.is_some() || !it.called.is_empty()));
-    let mut asked = votes.map(|it| it.element).chain(passed.map(|it| it.element));
+    let mut asked = votes().map(|it| it.element).chain(passed.map(|it| it.element));
     asked.any(|it| !is_hers(&it) && ahead.contains(&Point::In(it)))
 }
 

@@ -129,7 +129,7 @@ pub(crate) fn check_payer(
 pub(crate) fn decided(ctx: &mut Ctx<'_>, voter: &Voter<'_>) -> Result<(), Rejection> {
     let is_running = ctx.state().outcome().is_none();
     let Some(force) = is_running.then(|| Force::of(ctx)).flatten() else { return Ok(()) };
-    let vote = ctx.state().decisions().back().expect("a person has decided");
+    let vote = ctx.state().decisions().last().expect("a person has decided");
     let (vote, approves) = (vote.revision, words::is_approval(vote.decision.as_deref()));
     let note = voter.note(ctx, &force, vote);
     ctx.emit(note);

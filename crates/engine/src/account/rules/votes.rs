@@ -3,7 +3,6 @@
 //! Only a decision that a person has made, and that still stands, is found here. A skip, the pass of a deadline
 //! and the move of an administrator leave none.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Text};
@@ -158,39 +157,14 @@ impl Evidence {
             let (people, undone_call) = (refused.people, call.map(|it| it.child));
             self.refusals.push(Refusal { people, moment, undone_call });
         };
-        let own = objections::refusals(ctx, is_single).into_iter().chain(forgotten(ctx));
-        own.for_each(|it| add(it, None));
+        objections::refusals(ctx, is_single).into_iter().for_each(|it| add(it, None));
         let calls = objections::calls(ctx).into_iter();
         for call in calls.filter(|it| is_undone(it.child) && is_single(ctx, it.call)) {
-            let lost = called::inside(ctx, call.child, forgotten).unwrap_or_default();
-            for refused in
-                objections::refusals_in(ctx, call.child, is_single).into_iter().chain(lost)
-            {
+            for refused in objections::refusals_in(ctx, call.child, is_single) {
                 add(refused, Some(&call));
             }
         }
     }
-}
-
-/// The undone decisions of which only the note is left, if one of them may have been a refusal. A note has no time, so
-/// each counts as made with the next decision that is known.
-fn forgotten(ctx: &Ctx<'_>) -> Vec<Refused> {
-    let state = ctx.state();
-    let Some(book) = state.account().rules().filter(|_| objections::forgets(state, 0)) else {
-        return Vec::new();
-    };
-    let passed = state.visits_that_stand().into_iter().flat_map(|it| it.1.decided.clone());
-    let open = state.activities().having(Measure::Tasks).flat_map(|it| state.votes_of(*it.0));
-    let mut known = BTreeMap::from_iter(passed.chain(open).map(|it| (it.revision, it.at)));
-    known.extend(state.decisions().iter().map(|it| (it.revision, it.at)));
-    let refused = |note: &Arc<VoteNoted>| Refused {
-        people: note.in_place_of.iter().chain([&note.by]).map(|it| it.user.clone()).collect(),
-        at: known.range(note.vote..).next().map_or(ctx.now, |it| *it.1),
-        revision: note.vote,
-    };
-    let is_lost =
-        |vote: u64| !known.contains_key(&vote) && state.lost_approvals().all(|it| it.1 != vote);
-    book.notes.values().filter(|it| is_lost(it.vote)).map(refused).collect()
 }
 
 /// False in the runs of a repeated activity.
@@ -255,7 +229,7 @@ fn cast(
         && !task.is_some_and(|it| is_overruled(it, vote.task));
     let may_be_request = is_hers && !note.is_step && is_draft(ctx, vote.element, word);
     let follows_own_refusal = || {
-        let last = state.decisions().iter().rev().find(|it| it.revision < vote.revision);
+        let last = state.decisions().before(vote.revision).next();
         last.is_some_and(|it| {
             it.operator == vote.operator
                 && it.element != vote.element
@@ -280,7 +254,7 @@ fn cast(
 
 /// True for a decision whose word says that it submits, and for one without a word in the first task.
 fn is_draft(ctx: &Ctx<'_>, node: ElementIndex, word: Option<&str>) -> bool {
-    let is_first = ctx.state().decisions().front().is_some_and(|it| it.element == node);
+    let is_first = ctx.state().decisions().first().is_some_and(|it| it.element == node);
     word.map_or(is_first, words::is_submit)
 }
 
@@ -297,7 +271,7 @@ fn is_overruled(task: &Task, item: LocalId) -> bool {
 /// initiator or a stand-in has made it.
 pub(crate) fn is_request(ctx: &Ctx<'_>, node: ElementIndex, is_hers: bool) -> bool {
     let ElementKind::UserTask(task) = &ctx.element(node).kind else { return true };
-    let is_first = || ctx.state().decisions().front().is_none_or(|it| it.element == node);
+    let is_first = || ctx.state().decisions().first().is_none_or(|it| it.element == node);
     // An expression that reads more may choose an approver, and a task for everybody may well be an approval.
     let variable = ctx.model.definition().initiator_variable.as_deref();
     let names_her = |assignee: &Text| {
@@ -389,7 +363,7 @@ impl<'o> Voter<'o> {
             [since, ctx.now].into_iter().any(|at| stands_in(ctx, directory, (user, absent), at))
         };
         // A no counts for the absent person even if they are back, a yes only while they are away.
-        let word = state.decisions().back().and_then(|it| it.decision.as_deref());
+        let word = state.decisions().last().and_then(|it| it.decision.as_deref());
         let since = if words::is_approval(word) { ctx.now } else { self.opened_at };
         let absent = self.meant_for.as_deref().filter(|it| stands_in(it, since));
         let handed = state.account().rules().and_then(|it| it.handed.get(&self.item)).copied();

@@ -12,7 +12,9 @@ use super::runs::heirs;
 use crate::event::{
     BackKind, ClosedHow, LoopPlan, Renumbering, TaskOpened, TaskOrigin, VotePart, WentBack,
 };
-use crate::instance::{ActivityState, Added, Instance, ItemState, Measure, Visit, WorkItem};
+use crate::instance::{
+    ActivityState, Added, Instance, ItemState, Measure, Transition, Visit, WorkItem,
+};
 use crate::key::LocalId;
 use crate::{RETURN, is_refusal, is_yes};
 
@@ -33,8 +35,8 @@ pub(super) struct People {
     pub(super) outsiders: BTreeSet<(ElementIndex, String)>,
     /// The last visit of each node where people have had a say that does not stand, and when it was lost.
     lost_says: BTreeMap<ElementIndex, (u32, u64)>,
-    /// The revision of the last vote at each node that was no refusal or return, and whose visit was undone.
-    lost_approvals: BTreeMap<ElementIndex, u64>,
+    /// The decisions at nodes that a migration has dropped. Their elements are those of the old version.
+    dropped: Vec<Transition>,
     /// The nodes in whose tasks anything but a yes has ever been said.
     objections: BTreeSet<ElementIndex>,
     /// The last move of an administrator, if it led to a node that was not on the way.
@@ -110,9 +112,6 @@ impl People {
         }
         let says = self.lost_says.iter();
         self.lost_says = says.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
-        let approvals = self.lost_approvals.iter();
-        self.lost_approvals =
-            approvals.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
         let returns = self.returns.iter();
         self.returns = returns
             .filter_map(|(at, it)| Some((new.element(*at)?, (new.element(it.0)?, it.1))))
@@ -136,8 +135,13 @@ impl Instance {
         self.people().into_iter().flat_map(|it| &it.lost_says).map(|(node, it)| (*node, *it))
     }
 
-    pub(crate) fn lost_approvals(&self) -> impl Iterator<Item = (ElementIndex, u64)> {
-        self.people().into_iter().flat_map(|it| &it.lost_approvals).map(|(node, it)| (*node, *it))
+    /// The decisions at nodes that a migration has dropped.
+    pub(crate) fn dropped_decisions(&self) -> &[Transition] {
+        self.people().map_or(&[], |it| &it.dropped)
+    }
+
+    pub(in crate::instance) fn enter_dropped_decision(&mut self, decision: &Transition) {
+        self.account.seldom().people.dropped.push(decision.clone());
     }
 
     /// False if nobody has ever said anything but yes in a task of a node.
@@ -203,11 +207,7 @@ impl Instance {
                     .iter()
                     .any(|undone| (undone.element, undone.visit) == (it.element, it.number))
         });
-        let lost = Vec::from_iter(lost);
-        let votes = lost.iter().flat_map(|it| &it.decided);
-        let approvals = votes.filter(|it| !it.decision.as_deref().is_some_and(crate::is_refusal));
-        let approvals = Vec::from_iter(approvals.map(|it| (it.element, it.revision)));
-        let lost = Vec::from_iter(lost.iter().map(|it| (it.element, (it.number, self.revision))));
+        let lost = Vec::from_iter(lost.map(|it| (it.element, (it.number, self.revision))));
         let undone = self
             .activities()
             .having(Measure::Tasks)
@@ -219,7 +219,6 @@ impl Instance {
         let retracted = undone.map(|it| *it.0).collect();
         let people = &mut self.account.seldom().people;
         people.lost_says.extend(lost);
-        people.lost_approvals.extend(approvals);
         people.retracted = retracted;
         let target = went.path.iter().find(|it| it.is_target).map(|it| it.branch);
         let leaves =

@@ -6,7 +6,7 @@ use crate::event::{
     BackEvent, BackKind, Cause, Conclusion, DecisionsUndone, InsertedStep, RegionReopened,
     UndoneBy, WentBack,
 };
-use crate::instance::{ActivityState, Instance, Kept, Place, Undoer, Visit};
+use crate::instance::{ActivityState, Instance, Kept, Place, Visit};
 use crate::key::LocalId;
 
 impl Instance {
@@ -88,27 +88,11 @@ impl Instance {
         self.take_from_scopes((element, number));
     }
 
-    /// Marks decisions that no longer count, and those that count again.
     fn undo_decisions(&mut self, told: &DecisionsUndone) {
-        let undoer = Undoer {
-            operation: told.operation,
-            operator: told.operator.clone(),
-            at: told.at,
-            revision: self.revision,
-        };
-        for decision in &mut self.decisions {
-            if told.undone.contains(&decision.revision) {
-                (decision.undone, decision.changed) = (Some(undoer.clone()), self.revision);
-            } else if told.again.contains(&decision.revision) {
-                (decision.undone, decision.changed) = (None, self.revision);
-            }
-        }
-        if told.is_older {
-            self.decisions_gap = self.revision;
-        }
         if told.operation == UndoneBy::Back(BackKind::ByCaller) {
             self.is_let_go = told.newest.is_none() && self.outcome.is_some();
         }
+        self.mark_decisions(told);
         self.last_transition.clone_from(&told.newest);
     }
 

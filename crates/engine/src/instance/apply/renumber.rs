@@ -83,13 +83,17 @@ impl Instance {
             past.outcome.end_node = past.outcome.end_node.and_then(|it| new.element(it));
             past.last = past.last.take().and_then(|it| pass.decision(it));
         }
-        for old in take(&mut self.decisions) {
-            let changed = old.changed;
-            match pass.decision(old) {
-                Some(decision) => self.decisions.push_back(decision),
-                None => self.decisions_gap = self.decisions_gap.max(changed),
+        let mut kept = Vec::new();
+        for old in take(&mut self.decisions).iter() {
+            match pass.decision(old.clone()) {
+                Some(decision) => kept.push(decision),
+                None => {
+                    self.decisions_gap = self.decisions_gap.max(old.changed);
+                    self.enter_dropped_decision(old);
+                }
             }
         }
+        self.decisions = kept.into_iter().collect();
         let newest = || self.decisions.iter().rfind(|it| it.undone.is_none()).cloned();
         self.last_transition =
             self.last_transition.take().and_then(|it| pass.decision(it).or_else(newest));

@@ -8,9 +8,6 @@ use crate::event::{
 use crate::instance::{ActivityState, Carried, Instance, ItemState, Task, Transition, WorkItem};
 use crate::key::{LocalId, Millis};
 
-/// Number of decisions of people that an instance keeps, for callers that have missed some.
-pub(crate) const DECISIONS_MAX: usize = 20;
-
 impl Instance {
     pub(super) fn apply_task(&mut self, event: &TaskEvent) {
         match event {
@@ -217,7 +214,7 @@ impl Instance {
         votes.collect()
     }
 
-    /// Keeps a decision of a person, for callers that have missed it.
+    /// Keeps a decision of a person.
     fn note_decision(
         &mut self,
         item: LocalId,
@@ -238,13 +235,9 @@ impl Instance {
             changed: self.revision,
         };
         self.last_transition = Some(transition.clone());
-        self.decisions.push_back(transition.clone());
-        if self.decisions.len() > DECISIONS_MAX
-            && let Some(oldest) = self.decisions.pop_front()
-        {
-            self.decisions_gap = self.decisions_gap.max(oldest.changed);
-        }
-        Arc::new(transition)
+        let transition = Arc::new(transition);
+        self.keep_decision(transition.clone());
+        transition
     }
 
     /// Closes a task. Its visit keeps the result and the decisions of people.

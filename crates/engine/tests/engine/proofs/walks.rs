@@ -205,7 +205,7 @@ impl Walk<'_> {
     }
 
     fn retract(&mut self) {
-        let Some(last) = self.state.decisions().back() else { return };
+        let Some(last) = self.state.decisions().last() else { return };
         let operator = Operator { user: last.operator.clone(), groups: Vec::new() };
         let action = InstanceAction::Retract { task: TaskRef::Task(last.task) };
         self.detour(&Command::Govern(ActOnInstance {

@@ -61,7 +61,7 @@ impl Books {
             (key(id), json!([it.data.assignee, it.data.candidate_users, it.data.candidate_groups]))
         });
         assert_eq!(self.work, work.collect(), "{place}");
-        for it in instance.decisions() {
+        for it in instance.decisions().iter() {
             let counts =
                 it.undone.is_none().then(|| json!([key(it.task), it.operator, it.decision]));
             assert_eq!(self.decisions.get(&it.revision.to_string()), counts.as_ref(), "{place}");

@@ -61,7 +61,7 @@ impl Reader<'_> {
     /// `model` has the node of the decision. After a migration, the instance's own may not.
     fn tell_decision(&mut self, event: EventName, model: &Model, decision: &Transition) {
         // A vote that was carried over is known by the work item in which it was made.
-        let cast = self.state.decisions().iter().find(|it| it.revision == decision.revision);
+        let cast = self.state.decisions().get(decision.revision);
         let node = &model.definition().element(decision.element).id;
         let it = Happening {
             visit: self.ctx.model.definition().find(node).map(|element| (element, 0)),

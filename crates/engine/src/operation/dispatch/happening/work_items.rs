@@ -150,7 +150,7 @@ impl Reader<'_> {
 
     /// Tells the decision that a person makes at a work item with this fact. False if there is none.
     fn tell_vote(&mut self, item: LocalId, fact: &Event) -> bool {
-        let newest = self.next.decisions().back();
+        let newest = self.next.decisions().last();
         let is_it =
             |it: &&crate::Transition| (it.revision, it.task) == (self.next.revision(), item);
         let Some(made) = newest.filter(is_it).cloned() else { return false };
