@@ -391,6 +391,16 @@ impl Element {
 }
 
 impl Definition {
+    /// The indexes of all elements.
+    pub fn indices(&self) -> impl Iterator<Item = ElementIndex> + Clone + use<> {
+        (0u32..).map(ElementIndex).take(self.elements.len())
+    }
+
+    /// All elements with their indexes.
+    pub fn indexed(&self) -> impl Iterator<Item = (ElementIndex, &Element)> + Clone {
+        self.indices().zip(&self.elements)
+    }
+
     /// The settings of a job: of the element's own work, or of one of its handlers.
     #[must_use]
     pub fn job_of(&self, element: ElementIndex, handler: Option<u32>) -> Option<&JobTask> {

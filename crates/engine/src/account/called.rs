@@ -142,7 +142,7 @@ pub(super) fn refusal(ctx: &Ctx<'_>, spot: Spot) -> Option<Read> {
 /// The codes with which a process can end as approved. If some of them plainly say so, the others don't count.
 fn approving_codes(ctx: &Ctx<'_>) -> Vec<String> {
     let definition = ctx.model.definition();
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let all = definition.indexed();
     let codes = all.filter_map(|(at, it)| {
         let ElementKind::EndEvent(end) = &it.kind else { return None };
         let refuses = end.rejected || is_refusal(&end.outcome) || way::fails(definition, at);

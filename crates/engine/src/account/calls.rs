@@ -39,12 +39,12 @@ pub(super) use names::{outer_name, renamed};
 pub(super) use other_people::have_chosen_people;
 pub(crate) use own_values::{in_caller, inputs, outputs};
 pub(super) use recalculated::recalculated;
+use results::is_any_reached;
 pub(crate) use results::{
     computed, computes, has_below, has_guards, has_guards_below, has_payment_behind, has_rules,
     is_any_caller, is_named_by_called, is_named_by_callers, is_payment_in, keeps, leads_to_payment,
     made_of, records_work,
 };
-use results::{elements, is_any_reached};
 pub(super) use thresholds::{turns_below, would_ask_others};
 pub(super) use unasked::is_guarded_by_callers;
 pub(super) use withheld::withheld;
@@ -78,7 +78,7 @@ fn is_any_guarded(
     if names.iter().any(|it| is_read_by_rule(&model, it)) {
         return true;
     }
-    let all = (0u32..).map(ElementIndex).zip(&model.definition().elements);
+    let all = model.definition().indexed();
     all.into_iter().any(|(element, it)| match &it.kind {
         ElementKind::UserTask(task) if task.rules().guarded.is_empty() => {
             is_by_submit && task.names_people()
@@ -160,7 +160,7 @@ fn is_so_anywhere(
 ) -> bool {
     is_any_reached(ctx, model, &name.to_owned(), |model, name, further| {
         let made = model.made_of(name);
-        for call in elements(model) {
+        for call in model.indices() {
             if let Some(called) = newest_called(ctx, model, call) {
                 let names = made.iter().flat_map(|it| handed(model, call, it));
                 further.extend(names.map(|it| (called.clone(), it)));
@@ -198,7 +198,7 @@ fn sends_such(ctx: &Ctx<'_>, element: ElementIndex, counts: Such<'_>) -> bool {
 
 fn sends_in(ctx: &Ctx<'_>, model: &Model, counts: Such<'_>) -> bool {
     is_any_reached(ctx, model, &(), |model, (), further| {
-        elements(model).filter(|it| counts(model, *it)).any(|element| {
+        model.indices().filter(|it| counts(model, *it)).any(|element| {
             let called = newest_called(ctx, model, element);
             let Some(called) = called.filter(|it| ctx.library.model(it).is_some()) else {
                 return super::has_effect(model.definition().element(element));

@@ -248,7 +248,7 @@ pub(super) fn is_computed_in(ctx: &Ctx<'_>, scope: ElementIndex, name: &str) -> 
     ctx.model.definition().elements.iter().any(|it| {
         rests::is_script(&it.kind)
             && model::results(it).any(|it| it == name)
-            && ctx.model.around(it.parent).any(|it| it == scope)
+            && ctx.model.is_inside(it.parent, scope)
     })
 }
 

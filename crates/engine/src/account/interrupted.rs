@@ -179,7 +179,7 @@ fn approves(element: &Element) -> bool {
 }
 
 fn is_inside(ctx: &Ctx<'_>, element: ElementIndex, around: Option<ElementIndex>) -> bool {
-    around.is_none_or(|around| ctx.model.around(element).any(|it| it == around))
+    around.is_none_or(|around| ctx.model.is_inside(element, around))
 }
 
 /// True if a person other than the initiator has approved at a visit, or in a process that it has called.

@@ -162,7 +162,7 @@ pub(super) fn is_guarded_in(ctx: &Ctx<'_>, element: ElementIndex, name: &str) ->
         ElementKind::UserTask(_) => rests::guards(ctx, element, name),
         ElementKind::CallActivity(_) => calls::rests_on(ctx, element, name, false),
         ElementKind::SubProcess { .. } => {
-            let all = (0u32..).map(ElementIndex).zip(&ctx.model.definition().elements);
+            let all = ctx.model.definition().indexed();
             let mut inside = all.filter(|(_, it)| it.parent == Some(element));
             inside.any(|(it, _)| is_guarded_in(ctx, it, name) || feeds_guard(ctx, it, name))
         }

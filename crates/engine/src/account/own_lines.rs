@@ -103,7 +103,7 @@ pub(super) fn leads_on(definition: &Definition, flow: FlowIndex, node: ElementIn
         }
         let starts_it =
             |it: &FlowIndex| !avoids(*it, wall) && behind(definition, &[*it], None).contains(&wall);
-        for (fork, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+        for (fork, it) in definition.indexed() {
             let is_fork = matches!(it.kind, ElementKind::ParallelGateway) && it.outgoing.len() > 1;
             if is_fork && !walls.contains(&fork) && it.outgoing.iter().any(starts_it) {
                 walls.push(fork);

@@ -150,7 +150,7 @@ pub(crate) fn may_refund(ctx: &Ctx<'_>, step: ElementIndex) -> bool {
     let handler = ctx.model.around(step).find(|it| ctx.element(*it).extras().is_for_compensation);
     let is_other_step = |it: &ElementIndex| {
         ctx.model.around(step).all(|own| own != *it)
-            && handler.is_none_or(|handler| ctx.model.around(*it).any(|it| it == handler))
+            && handler.is_none_or(|handler| ctx.model.is_inside(*it, handler))
     };
     let undoes_payment = match handler {
         Some(_) => choices::all(ctx)
@@ -161,7 +161,7 @@ pub(crate) fn may_refund(ctx: &Ctx<'_>, step: ElementIndex) -> bool {
 }
 
 fn has_payment(ctx: &Ctx<'_>, activity: ElementIndex) -> bool {
-    let is_inside = |it: &ElementIndex| ctx.model.around(*it).any(|it| it == activity);
+    let is_inside = |it: &ElementIndex| ctx.model.is_inside(*it, activity);
     choices::all(ctx).filter(is_inside).any(|it| calls::leads_to_payment(ctx, it))
 }
 
@@ -389,9 +389,12 @@ fn lines_for(ctx: &Ctx<'_>, at: ElementIndex, word: &str) -> Vec<FlowIndex> {
 
 /// True if a handler has undone a task, or something around it, since a revision.
 fn is_refunded(ctx: &Ctx<'_>, task: ElementIndex, since: u64) -> bool {
-    let mut around = ctx.state().effects().records().iter().filter(|(visit, it)| {
-        it.revision > since && ctx.model.around(task).any(|it| it == visit.0)
-    });
+    let mut around = ctx
+        .state()
+        .effects()
+        .records()
+        .iter()
+        .filter(|(visit, it)| it.revision > since && ctx.model.is_inside(task, visit.0));
     around.any(|it| refunds::is_undone(ctx, *it.0))
 }
 

@@ -41,7 +41,7 @@ fn refusing<'a>(ctx: &Ctx<'a>, element: ElementIndex) -> Option<&'a EndEvent> {
 /// Those that still count.
 fn standing<'a>(ctx: &Ctx<'a>) -> Vec<Refused<'a>> {
     let (state, definition) = (ctx.state(), ctx.model.definition());
-    let mut elements = (0u32..).map(ElementIndex).take(definition.elements.len());
+    let mut elements = definition.indices();
     if !elements.any(|it| refusing(ctx, it).is_some() && state.visits(it) > 0) {
         return Vec::new();
     }

@@ -3,7 +3,7 @@
 
 use std::mem::discriminant;
 
-use bpmn::{ElementIndex, FlowIndex};
+use bpmn::FlowIndex;
 use expr::Value;
 
 use super::combined::inputs::{Answer, Inputs};
@@ -151,7 +151,7 @@ pub(super) fn asks_more(ctx: &Ctx<'_>, visit: &Visit) -> bool {
             .iter()
             .any(|it| can_approve(definition, Point::In(definition.flow(**it).target), Some(node)))
     };
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let all = definition.indexed();
     let mut nodes = all.filter(|it| is_decision(it.1));
     nodes.any(|(node, _)| !avoids(&taken, node) && avoids(&others, node))
 }

@@ -202,7 +202,7 @@ impl Point {
                     next.push(Self::Out(element));
                     return next;
                 };
-                let inside = (0u32..).map(ElementIndex).zip(&definition.elements);
+                let inside = definition.indexed();
                 let begins = inside.filter(|(_, it)| {
                     it.parent == Some(element)
                         && it.incoming.is_empty()
@@ -389,7 +389,7 @@ fn catchers(definition: &Definition, at: ElementIndex) -> Vec<ElementIndex> {
     let catches = |triggers: &[Trigger]| {
         triggers.iter().any(|it| end.throws.iter().any(|throw| hears(throw, it)))
     };
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let all = definition.indexed();
     let found = all.filter(|(_, it)| match &it.kind {
         ElementKind::BoundaryEvent { host, catch, interrupting: true, .. } => {
             around.contains(host) && catches(&catch.triggers)
@@ -406,7 +406,7 @@ fn catchers(definition: &Definition, at: ElementIndex) -> Vec<ElementIndex> {
 /// The place of each element in its scope, in the order of the flow. A line to an earlier place leads back.
 pub(crate) fn rows(definition: &Definition) -> Vec<usize> {
     let mut row = vec![0; definition.elements.len()];
-    for (start, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+    for (start, it) in definition.indexed() {
         if matches!(it.kind, ElementKind::StartEvent(_)) && row[start.0 as usize] == 0 {
             let found = reach::in_a_row(definition, start).into_iter();
             row.iter_mut()
@@ -441,7 +441,7 @@ pub(crate) fn straight_on(definition: &Definition, from: Point) -> BTreeSet<Poin
 pub(crate) fn straight_to(definition: &Definition, to: ElementIndex) -> BTreeSet<Point> {
     let leads_back = lines_back(definition);
     let mut sources = BTreeMap::<Point, Vec<Point>>::new();
-    let all = (0u32..).map(ElementIndex).take(definition.elements.len());
+    let all = definition.indices();
     for from in all.flat_map(|it| [Point::In(it), Point::Out(it)]) {
         for next in from.next(definition).into_iter().filter(|it| !leads_back(from, *it)) {
             sources.entry(next).or_default().push(from);

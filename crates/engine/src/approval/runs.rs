@@ -117,8 +117,7 @@ pub(crate) fn runs_still_owed(
         );
     }
     // Whoever added a payment, or work for a worker, decides whether that is done again.
-    let pays =
-        |it| ctx.model.around(it).any(|at| at == element) && calls::leads_to_payment(ctx, it);
+    let pays = |it| ctx.model.is_inside(it, element) && calls::leads_to_payment(ctx, it);
     let asks_people = !found.is_empty()
         && !plan.sequential
         && !matches!(source.kind, ElementKind::ServiceTask(_))

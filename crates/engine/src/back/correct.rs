@@ -223,7 +223,7 @@ impl Reachable {
         let found = ctx.model.definition().find(id);
         let found = found.ok_or_else(|| "the definition has no such node".to_owned());
         found.and_then(|node| self.site(ctx, node)).map_err(|why| {
-            let all = (0u32..).map(ElementIndex).zip(&ctx.model.definition().elements);
+            let all = ctx.model.definition().indexed();
             let reachable = all.filter(|(node, _)| self.site(ctx, *node).is_ok());
             Rejection::ReturnTargetNotAllowed {
                 target: id.to_owned(),

@@ -17,7 +17,7 @@ use crate::model::Model;
 pub(super) fn holding_back(model: &Model, state: &Instance, spot: Spot) -> Option<ElementIndex> {
     let (definition, target) = (model.definition(), spot.visit(state).element);
     // Most requests never come to a node twice, and each list of targets asks this.
-    (0u32..).map(ElementIndex).take(definition.elements.len()).find(|it| state.visits(*it) > 1)?;
+    definition.indices().find(|it| state.visits(*it) > 1)?;
     let (since, later) = later_visits(model, state, spot);
     let lost = state.lost_says().map(|it| it.0).filter(|it| has_lost_say(state, *it, since));
     let lost = BTreeSet::from_iter(lost);

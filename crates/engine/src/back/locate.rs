@@ -214,7 +214,7 @@ pub(super) fn forks_around(
     node: ElementIndex,
 ) -> Vec<(ElementIndex, FlowIndex)> {
     let scope = definition.element(node).parent;
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let all = definition.indexed();
     let forks = all.filter(|(_, it)| it.parent == scope && it.outgoing.len() > 1);
     let mut found: Vec<(ElementIndex, FlowIndex)> = forks
         .filter(|(_, it)| {

@@ -157,7 +157,7 @@ impl Targets {
         state: &Instance,
     ) -> BTreeMap<ElementIndex, Refusal> {
         let mut refused = self.refused.clone();
-        for (index, element) in (0u32..).map(ElementIndex).zip(&model.definition().elements) {
+        for (index, element) in model.definition().indexed() {
             let is_task = matches!(element.kind, ElementKind::UserTask(_));
             if is_task && !self.allowed.iter().any(|it| it.element == index) {
                 refused.entry(index).or_insert_with(|| elsewhere(state, index));

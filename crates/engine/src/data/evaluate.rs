@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, Mapping, MappingSource, Text};
+use bpmn::{ElementKind, Expression, Mapping, MappingSource, Text};
 use expr::Value;
 
 use crate::account::{choices, combined, words};
@@ -173,7 +173,7 @@ impl Seen<'_> {
         for node in choices::lapsed(self.ctx, from) {
             said.remove(&node);
         }
-        let elements = (0u32..).map(ElementIndex).zip(&self.ctx.model.definition().elements);
+        let elements = self.ctx.model.definition().indexed();
         let tasks = elements.filter(|(_, it)| matches!(it.kind, ElementKind::UserTask(_)));
         let entries = tasks.map(|(index, task)| {
             let word = said.get(&index).map(|word| combined::of_node(self.ctx, from, index, word));

@@ -28,7 +28,7 @@ pub(crate) fn backward(
             todo.extend(predecessors(definition, element));
         }
         if let ElementKind::SubProcess { .. } = definition.element(element).kind {
-            let inside = (0u32..).map(ElementIndex).zip(&definition.elements);
+            let inside = definition.indexed();
             todo.extend(
                 inside.filter(|(_, it)| it.parent == Some(element)).map(|(index, _)| index),
             );
@@ -153,7 +153,7 @@ fn links_to(definition: &Definition, target: ElementIndex) -> Vec<ElementIndex> 
     let leads_here = |throws: &[Throw]| {
         throws.iter().any(|throw| matches!(throw, Throw::Link { target: to } if *to == target))
     };
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let all = definition.indexed();
     all.filter(|(_, it)| matches!(&it.kind, ElementKind::ThrowEvent(throws) if leads_here(throws)))
         .map(|(index, _)| index)
         .collect()
@@ -200,7 +200,7 @@ pub(crate) fn leads_through(
 /// Elements in the scope of a node that no flow leads to. Here a token can enter the scope.
 pub(crate) fn entries(definition: &Definition, node: ElementIndex) -> Vec<ElementIndex> {
     let scope = definition.element(node).parent;
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let all = definition.indexed();
     let is_entry = |(_, it): &(ElementIndex, &bpmn::Element)| {
         let by_itself = match &it.kind {
             ElementKind::BoundaryEvent { .. } => false,

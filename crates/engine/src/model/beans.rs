@@ -61,7 +61,7 @@ pub(super) fn findings(model: &Model, limits: &Limits) -> Vec<ModelProblem> {
     }
     let key = |it: &Expression| (it.position.line, it.position.column, it.source.clone());
     let mut can_wait = BTreeSet::new();
-    for (at, element) in (0u32..).map(ElementIndex).zip(&model.definition.elements) {
+    for (at, element) in model.definition.indexed() {
         let own = [model.evaluated_at_work(at), model.evaluated_for_boundary(at)].concat();
         can_wait.extend(own.into_iter().chain(sources::around_work(element)).map(key));
     }

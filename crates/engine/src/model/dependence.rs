@@ -79,7 +79,7 @@ impl Model {
         for field in &definition.form {
             add(Some(formulas(field).flat_map(read).collect()), &field.name);
         }
-        for (at, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+        for (at, it) in definition.indexed() {
             let is_table = matches!(it.kind, ElementKind::BusinessRuleTask(_));
             let sources = (!is_table).then(|| self.read_by_runs(at));
             for made in locals(it).map(String::as_str).chain(set_by(it)) {
@@ -97,7 +97,7 @@ impl Model {
     pub(crate) fn used_names(&self) -> BTreeSet<&str> {
         let programs = self.feel.values().chain(self.uel.values());
         let read = programs.flat_map(|it| it.names().iter().chain(it.signed_names()));
-        let all = (0u32..).map(ElementIndex).take(self.definition.elements.len());
+        let all = self.definition.indices();
         let collections = all.filter_map(|it| self.collection_of(it));
         let guarded = self.guarded.iter().map(String::as_str);
         read.map(|it| &**it).chain(collections).chain(guarded).collect()
@@ -105,15 +105,15 @@ impl Model {
 
     /// The variables that the file sets at an element, or anywhere inside it.
     pub(crate) fn set_within(&self, element: ElementIndex) -> impl Iterator<Item = &str> {
-        let all = (0u32..).map(ElementIndex).zip(&self.definition.elements);
-        let is_within = move |at: ElementIndex| self.around(at).any(|it| it == element);
+        let all = self.definition.indexed();
+        let is_within = move |at: ElementIndex| self.is_inside(at, element);
         all.filter(move |(at, _)| is_within(*at)).flat_map(|(_, it)| set_by(it))
     }
 
     /// The elements whose lines, people or results are chosen by a variable.
     pub(crate) fn choosing_by(&self, name: &str) -> Vec<ElementIndex> {
         let choosers = sources::choosers(&self.definition).into_iter();
-        let all = (0u32..).map(ElementIndex).take(self.definition.elements.len());
+        let all = self.definition.indices();
         let asked = all.flat_map(|at| self.asks_at(at).map(move |it| (at, it)));
         let all = choosers.map(|it| (it.element, it.expression)).chain(asked);
         all.filter(|it| self.read_by(it.1).any(|it| &**it == name)).map(|it| it.0).collect()

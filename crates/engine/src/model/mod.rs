@@ -361,7 +361,7 @@ impl Model {
                     ElementKind::BoundaryEvent { .. } | ElementKind::StartEvent(_)
                 )
         };
-        let all = (0u32..).map(ElementIndex).zip(&self.definition.elements);
+        let all = self.definition.indexed();
         all.filter(|(_, it)| can_start(it)).map(|(index, _)| index).collect()
     }
 
@@ -427,9 +427,18 @@ impl Model {
         std::iter::successors(element.into(), |it| self.definition.element(*it).parent)
     }
 
+    /// True if an element is a scope, or lies in it at any depth.
+    pub(crate) fn is_inside(
+        &self,
+        element: impl Into<Option<ElementIndex>>,
+        scope: ElementIndex,
+    ) -> bool {
+        self.around(element).any(|it| it == scope)
+    }
+
     /// All elements.
     pub(crate) fn indices(&self) -> impl Iterator<Item = ElementIndex> + use<> {
-        (0u32..).map(ElementIndex).take(self.definition.elements.len())
+        self.definition.indices()
     }
 
     /// All expressions of an element, without those of its lines.
@@ -506,7 +515,7 @@ fn language(language: ExpressionLanguage) -> expr::Language {
 
 fn event_starts(definition: &Definition) -> BTreeMap<Option<ElementIndex>, Vec<ElementIndex>> {
     let mut starts: BTreeMap<Option<ElementIndex>, Vec<ElementIndex>> = BTreeMap::new();
-    for (index, element) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+    for (index, element) in definition.indexed() {
         let (ElementKind::StartEvent(_), Some(parent)) = (&element.kind, element.parent) else {
             continue;
         };

@@ -127,7 +127,7 @@ fn names(
     let calculated = definition.form.iter().filter(|it| it.calculate.is_some());
     share(&mut calculated.map(|it| it.name.as_str()), "the form calculates it");
     let (inner, outer): (Vec<_>, Vec<_>) =
-        definition.data_objects.iter().partition(|it| model.around(it.scope).any(|it| it == index));
+        definition.data_objects.iter().partition(|it| model.is_inside(it.scope, index));
     let is_seen = |scope: Option<ElementIndex>| {
         scope.is_none_or(|scope| model.around(Some(index)).any(|it| it == scope))
     };

@@ -48,7 +48,7 @@ pub(super) fn notices(
         matches!(&it.kind, ElementKind::UserTask(task)
             if matches!(task.rules().on_reject, OnReject::Line | OnReject::Unsaid))
     };
-    for (task, element) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+    for (task, element) in definition.indexed() {
         if goes_on(element) && steps_left > 0 {
             let bound = [APPROVE, REJECT].map(|word| verdict::variable(element, word));
             let verdict = unbound_verdicts::suggested(unbound, &element.id);
@@ -126,7 +126,7 @@ fn ends_after_reject(
 
 /// The value of `decisions` if one task has this word and all others are approved.
 fn decisions(model: &Model, task: ElementIndex, word: &str) -> Value {
-    let elements = (0u32..).map(ElementIndex).zip(&model.definition.elements);
+    let elements = model.definition.indexed();
     let tasks = elements.filter(|(_, it)| matches!(it.kind, ElementKind::UserTask(_)));
     let entries = tasks.map(|(at, it)| {
         (Arc::from(it.id.as_str()), Value::from(if at == task { word } else { APPROVE }))

@@ -222,7 +222,7 @@ pub(super) fn main_flow(definition: &Definition) -> BTreeSet<ElementIndex> {
         let of_event = it.parent.is_some_and(|it| definition.element(it).is_event_sub_process());
         of_event && matches!(&it.kind, ElementKind::StartEvent(start) if !start.interrupting)
     };
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let all = definition.indexed();
     let first = all.filter(|(_, it)| begins(it) && !is_beside(it));
     let mut open: Vec<ElementIndex> = first.map(|(index, _)| index).collect();
     let mut found = BTreeSet::new();

@@ -52,8 +52,8 @@ pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
                 branches.iter().any(|it| it.contains(one) && !it.contains(other))
             })
         };
-        !is_inside(model, first, second)
-            && !is_inside(model, second, first)
+        !model.is_inside(first, second)
+            && !model.is_inside(second, first)
             && (behind[&first].contains(&second)
                 || forks.iter().any(is_apart)
                 || is_in_event_of(model, second, first)
@@ -71,13 +71,9 @@ pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
     repeats.collect()
 }
 
-fn is_inside(model: &Model, step: ElementIndex, scope: ElementIndex) -> bool {
-    model.around(step).any(|it| it == scope)
-}
-
 /// True for two payments whose nearest common scope is an ad-hoc sub-process.
 fn are_started_by_hand(model: &Model, first: ElementIndex, second: ElementIndex) -> bool {
-    model.around(first).find(|it| is_inside(model, second, *it)).is_some_and(|it| {
+    model.around(first).find(|it| model.is_inside(second, *it)).is_some_and(|it| {
         let kind = &model.definition.element(it).kind;
         matches!(kind, ElementKind::SubProcess { kind: SubProcessKind::AdHoc(_), .. })
     })
@@ -90,8 +86,8 @@ fn is_in_event_of(model: &Model, second: ElementIndex, first: ElementIndex) -> b
             let Some(start) = model.start_of_event_sub_process(sub_process) else { return false };
             let kind = &model.definition.element(start).kind;
             let scope = model.definition.element(sub_process).parent;
-            !is_inside(model, other, sub_process)
-                && scope.is_none_or(|it| is_inside(model, other, it))
+            !model.is_inside(other, sub_process)
+                && scope.is_none_or(|it| model.is_inside(other, it))
                 && !(must_be_beside && is_interrupting(kind))
         })
     };

@@ -23,7 +23,7 @@ impl Model {
     /// Those beside the flow that guard a value, or whose token can act on it. A refused branch ends before any work
     /// that goes out.
     pub(super) fn decisive_nodes(&self) -> BTreeSet<ElementIndex> {
-        let all = (0u32..).map(ElementIndex).zip(&self.definition.elements);
+        let all = self.definition.indexed();
         let beside = all.filter(|(at, it)| {
             matches!(it.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
                 && !self.is_main(*at)

@@ -275,7 +275,7 @@ pub(crate) enum Role {
 /// worker, and the completion condition of a repeated task do not.
 pub(super) fn choosers<'a>(definition: &'a Definition) -> Vec<Chooser<'a>> {
     let mut all = Vec::new();
-    for (element, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+    for (element, it) in definition.indexed() {
         let mut add = |at_exit: bool, role: Role, found: Found<'a>| {
             let of = |expression| Chooser { element, at_exit, expression, role: role.clone() };
             all.extend(found.expressions.into_iter().map(of));
@@ -319,7 +319,7 @@ pub(super) fn choosers<'a>(definition: &'a Definition) -> Vec<Chooser<'a>> {
 /// The expressions by which calls hand results back, and those that collect the results of their runs.
 pub(super) fn results_of_calls(definition: &Definition) -> [Vec<Chooser<'_>>; 2] {
     let (mut handed, mut collected) = (Vec::new(), Vec::new());
-    for (element, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+    for (element, it) in definition.indexed() {
         let ElementKind::CallActivity(call) = &it.kind else { continue };
         let of = |name: Option<&String>, expression| {
             let role = Role::Computes(name.map(|it| it.as_str().into()));

@@ -12,7 +12,7 @@ use crate::library::{Library, Pick};
 use crate::limits::Limits;
 
 pub(super) fn open_tables(definition: &Definition) -> Vec<ElementIndex> {
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let all = definition.indexed();
     let is_open = |kind: &ElementKind| matches!(kind, ElementKind::BusinessRuleTask(it) if it.mapping == DecisionMapping::Variables);
     all.filter(|it| is_open(&it.1.kind)).map(|it| it.0).collect()
 }

@@ -46,7 +46,7 @@ pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
     let programs = model.feel.values().chain(model.uel.values());
     let read = programs.flat_map(|it| it.names().iter().map(|name| &**name)).collect();
     let mut lookup = Lookup { model, written: written(definition), read, notices: Vec::new() };
-    for (at, element) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+    for (at, element) in definition.indexed() {
         match &element.kind {
             ElementKind::UserTask(task) => lookup.rules(at, task.rules()),
             ElementKind::ServiceTask(service) => lookup.http_inputs(element, service),

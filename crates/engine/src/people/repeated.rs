@@ -186,7 +186,7 @@ fn may_show_other_values(
         .map(String::as_str);
     let is_shared = |scope: &ElementIndex| {
         ctx.element(*scope).extras().repeat.is_none()
-            && [earlier, desk.element].iter().all(|it| ctx.model.around(*it).any(|it| it == *scope))
+            && [earlier, desk.element].iter().all(|it| ctx.model.is_inside(*it, *scope))
     };
     let is_of_one_item = |scope: ElementIndex| {
         let made = ctx.model.read_by_runs(scope).into_iter().flat_map(|it| ctx.model.made_of(it));

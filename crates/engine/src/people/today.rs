@@ -104,7 +104,7 @@ pub fn people_today(
         Desk { ctx: &ctx, branch, element, directory }
     };
     let mut all = Vec::new();
-    for (element, node) in (0u32..).map(ElementIndex).zip(&file.elements) {
+    for (element, node) in file.indexed() {
         match &node.kind {
             ElementKind::UserTask(task) => all.push(of_task(&desk(element), task)),
             ElementKind::PassThrough { copies } if !copies.is_empty() => {

@@ -20,7 +20,7 @@ pub(crate) fn computes(ctx: &Ctx<'_>, model: &Model, element: ElementIndex, name
             called.field(name).is_some_and(|it| {
                 it.calculate.is_some()
                     && model.field(name).is_none_or(|own| own.calculate.is_none())
-            }) || elements(called).any(|it| computes_itself(ctx, (called, it), name, further))
+            }) || called.indices().any(|it| computes_itself(ctx, (called, it), name, further))
         })
 }
 
@@ -65,7 +65,7 @@ fn made_by_call(ctx: &Ctx<'_>, call: ElementIndex, names: &BTreeSet<String>) -> 
 }
 
 fn calls_of<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = ElementIndex> + 'c {
-    let all = elements(ctx.model).take_while(|_| ctx.model.has_calls());
+    let all = ctx.model.indices().take_while(|_| ctx.model.has_calls());
     all.filter(|it| matches!(ctx.element(*it).kind, ElementKind::CallActivity(_)))
 }
 
@@ -111,7 +111,7 @@ fn hands_back(model: &Model, element: ElementIndex, name: &str) -> bool {
         inputs.iter().filter(|it| model.copies(it, name)).filter_map(|it| it.target.first());
     let is_set_inside = |copy: &str| {
         let mut inside =
-            elements(model).filter(|it| model.definition().element(*it).parent == Some(element));
+            model.indices().filter(|it| model.definition().element(*it).parent == Some(element));
         inside.any(|at| model.set_within(at).any(|it| it == copy) && !hands_back(model, at, copy))
     };
     matches!(source.kind, ElementKind::UserTask(_) | ElementKind::SubProcess { .. })
@@ -205,7 +205,7 @@ pub(crate) fn is_any_caller(ctx: &Ctx<'_>, is_it: &dyn Fn(&Ctx<'_>) -> bool) -> 
 /// True if something holds for a process or one that it calls.
 fn is_any_from(ctx: &Ctx<'_>, model: &Model, is_it: &dyn Fn(&Model) -> bool) -> bool {
     is_any_reached(ctx, model, &(), |model, (), further| {
-        let called = elements(model).filter_map(|it| definition_called_at(ctx, model, it));
+        let called = model.indices().filter_map(|it| definition_called_at(ctx, model, it));
         further.extend(called.map(|it| (it, ())));
         is_it(model)
     })
@@ -254,8 +254,4 @@ fn definition_called_at(
 ) -> Option<DefinitionRef> {
     let last = std::ptr::eq(model, ctx.model).then(|| called::process(ctx, element));
     last.flatten().or_else(|| newest_called(ctx, model, element))
-}
-
-pub(super) fn elements(model: &Model) -> impl Iterator<Item = ElementIndex> {
-    (0u32..).map(ElementIndex).take(model.definition().elements.len())
 }

@@ -260,7 +260,7 @@ pub(crate) fn set_off_by(ctx: &Ctx<'_>, thrower: ElementIndex) -> Vec<ElementInd
             _ => it.parent.and_then(|it| ctx.element(it).parent),
         };
         matches!(throw, Throw::Signal { .. } | Throw::Compensation { .. })
-            || scope.is_none_or(|scope| ctx.model.around(thrower).any(|it| it == scope))
+            || scope.is_none_or(|scope| ctx.model.is_inside(thrower, scope))
     };
     let is_set_off =
         |it: &Element| throws.iter().any(|throw| catches(it, throw) && is_near(it, throw));

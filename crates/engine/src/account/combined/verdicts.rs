@@ -463,7 +463,7 @@ fn replaced_by(ctx: &Ctx<'_>, branch: LocalId) -> Vec<LocalId> {
 
 /// True if the event sub-process with which a path begins has a payment. Any other may ask how far the flow had come.
 fn has_payment(ctx: &Ctx<'_>, path: &[Visit]) -> bool {
-    let is_inside = |at| ctx.model.around(at).any(|it| it == path[0].element);
+    let is_inside = |at| ctx.model.is_inside(at, path[0].element);
     choices::all(ctx).any(|it| is_inside(it) && calls::leads_to_payment(ctx, it))
 }
 

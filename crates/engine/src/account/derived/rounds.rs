@@ -103,7 +103,7 @@ pub(in crate::account) fn is_of_paid_run(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     later.iter().any(|(_, it)| {
         again.is_some_and(|again| it.gave < again)
             && pays(ctx.element(it.element))
-            && ctx.model.around(it.element).any(|it| it == runs)
+            && ctx.model.is_inside(it.element, runs)
     })
 }
 

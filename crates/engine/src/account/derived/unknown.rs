@@ -230,8 +230,7 @@ impl Walk<'_, '_> {
         let (ctx, element) = (self.ctx, step.visit.element);
         self.judge_exits(step, cause, |it| refusals::catches_thrown(ctx, it));
         let is_check = |scope: &ElementIndex| {
-            let mut inside =
-                choices::all(ctx).filter(|at| ctx.model.around(*at).any(|it| it == *scope));
+            let mut inside = choices::all(ctx).filter(|at| ctx.model.is_inside(*at, *scope));
             !inside.any(|it| {
                 matches!(ctx.element(it).kind, ElementKind::UserTask(_))
                     || calls::leads_to_payment(ctx, it)

@@ -117,7 +117,7 @@ pub(super) fn is_turned_by(ctx: &Ctx<'_>, node: ElementIndex, then: &Variables) 
         let (visit, read) = (&state.branch(branch).path[index], &mut Vec::new());
         let (at, mut calls_beans, mut is_turned) = (visit.element, false, false);
         let skips = rules_of(ctx, at).auto_skip.iter().chain(element::skip_of(ctx, branch, at));
-        for skip in skips.filter(|_| ctx.model.around(node).any(|it| it == at)) {
+        for skip in skips.filter(|_| ctx.model.is_inside(node, at)) {
             read.extend(ctx.model.read_by(skip));
             calls_beans |= ctx.model.has_bean_call(skip);
             is_turned |= evaluate::value_with(ctx, branch, skip, then) == Ok(Value::Bool(false))

@@ -29,11 +29,8 @@ pub(super) fn of(ctx: &Ctx<'_>, it: &Interrupted<'_>) -> Vec<Spot> {
         let flows = lines.decision.iter().flat_map(|it| &it.flows);
         let from = flows.map(|it| Point::In(definition.flow(*it).target));
         // The end of a sub-process on the way is not the end of that way.
-        let is_own = |at| {
-            ctx.element(at)
-                .parent
-                .is_none_or(|it| ctx.model.around(lines.element).any(|own| own == it))
-        };
+        let is_own =
+            |at| ctx.element(at).parent.is_none_or(|it| ctx.model.is_inside(lines.element, it));
         let is_last = |at| asks(ctx, at) || (is_end(ctx, at) && is_own(at));
         let is_wall = |at| is_event(ctx, at) || matches!(at, Point::Out(it) if is_last(it));
         let way = way::reach_until(definition, from, is_wall);

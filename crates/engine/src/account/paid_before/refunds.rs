@@ -83,8 +83,7 @@ fn stands_in(ctx: &Ctx<'_>, step: ElementIndex, failed: ElementIndex) -> bool {
     let follows = |from, to| can_reach(definition, [from], None).contains(&Point::In(to));
     let is_end = |at: Point| {
         let it = ctx.element(at.element());
-        it.outgoing.is_empty()
-            && it.parent.is_none_or(|scope| ctx.model.around(step).any(|it| it == scope))
+        it.outgoing.is_empty() && it.parent.is_none_or(|scope| ctx.model.is_inside(step, scope))
     };
     let without = can_reach(definition, [Point::Out(failed)], Some(step));
     step == failed

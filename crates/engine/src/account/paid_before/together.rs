@@ -39,7 +39,7 @@ pub(crate) fn go_together(
 /// True if the flow comes from an element, or from the start, to a step, unless it comes to a rejected end.
 pub(super) fn always_comes(model: &Model, from: Option<ElementIndex>, step: ElementIndex) -> bool {
     let definition = model.definition();
-    let is_shared = |scope: &ElementIndex| model.around(from).any(|it| it == *scope);
+    let is_shared = |scope: &ElementIndex| model.is_inside(from, *scope);
     let mut entered = model.around(step).take_while(|it| !is_shared(it));
     if entered.any(|it| may_be_skipped(model, it)) || may_be_ended_beside(model, step) {
         return false;
@@ -131,7 +131,7 @@ fn events_around(model: &Model, at: Option<ElementIndex>) -> impl Iterator<Item 
 /// True if another branch can end what is around a step while the flow is on its way there.
 fn may_be_ended_beside(model: &Model, step: ElementIndex) -> bool {
     let definition = model.definition();
-    let is_around = |scope: ElementIndex| model.around(step).any(|it| it == scope);
+    let is_around = |scope: ElementIndex| model.is_inside(step, scope);
     let cuts_off = |at: ElementIndex| {
         let element = definition.element(at);
         let is_loud = |it: &Throw| match it {

@@ -4,7 +4,7 @@
 use bpmn::ElementIndex;
 
 use super::force::{Binding, Force, earlier_models, has_own};
-use super::reach::{self, Stake};
+use super::reach::Stake;
 use crate::Renumbering;
 use crate::ctx::Ctx;
 use crate::instance::Measure;
@@ -55,14 +55,12 @@ fn freed_step(
     let left = Vec::from_iter(earlier.iter().map(|it| it.1.as_ref()).chain([ctx.model]));
     let then = |step| binding.stake_after(new, step, left.iter().copied());
     let has_new_payment = || {
-        let mut added = reach::indexes(new).filter(|it| !indexes.elements.contains(&Some(*it)));
+        let mut added = new.indices().filter(|it| !indexes.elements.contains(&Some(*it)));
         added.any(|it| then(it) == Stake::Payment)
     };
-    reach::indexes(ctx.model).find(|step| {
-        match (binding.stake(ctx, *step), indexes.element(*step)) {
-            (Stake::Free, _) | (Stake::Unsaid, None) => false,
-            (stake, Some(kept)) => then(kept) < stake,
-            (Stake::Payment, None) => !has_new_payment(),
-        }
+    ctx.model.indices().find(|step| match (binding.stake(ctx, *step), indexes.element(*step)) {
+        (Stake::Free, _) | (Stake::Unsaid, None) => false,
+        (stake, Some(kept)) => then(kept) < stake,
+        (Stake::Payment, None) => !has_new_payment(),
     })
 }

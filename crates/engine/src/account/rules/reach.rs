@@ -53,7 +53,7 @@ pub fn rule_reach(model: &Model, rule: &RequestRule, of_company: bool) -> RuleRe
     let condition = Condition::of(rule, &Limits::default());
     let steps = |wanted: Stake| {
         let steps =
-            indexes(model).filter(|it| with_listeners(model, *it, rule, of_company) == wanted);
+            model.indices().filter(|it| with_listeners(model, *it, rule, of_company) == wanted);
         let steps = steps.filter(|it| wanted == Stake::Payment || !only_takes_back(model, *it));
         steps.map(|it| model.definition().element(it).id.clone()).collect()
     };
@@ -79,7 +79,7 @@ pub(super) fn is_for(
     may_be_for(model, rule)
         && (condition.names().next().is_none()
             || condition.names().any(|name| is_set(name) || model.knows(name))
-            || indexes(model).any(|it| with_listeners(model, it, rule, true) == Stake::Payment))
+            || model.indices().any(|it| with_listeners(model, it, rule, true) == Stake::Payment))
 }
 
 /// True if a rule of the company names no processes, and does not leave this one out. The agreement to a
@@ -110,7 +110,7 @@ pub(super) fn counterparts(model: &Model, step: &Element) -> Vec<ElementIndex> {
         |it: &ElementIndex| sent(&definition.element(*it).kind).iter().any(|it| names.contains(it));
     definition
         .find(&step.id)
-        .map_or_else(|| indexes(model).filter(sends_it).collect(), |it| vec![it])
+        .map_or_else(|| model.indices().filter(sends_it).collect(), |it| vec![it])
 }
 
 /// True if a list has a job type or message. The job of an endpoint also goes by the name of that.
@@ -127,10 +127,6 @@ fn only_takes_back(model: &Model, element: ElementIndex) -> bool {
     let definition = model.definition();
     definition.element(element).extras().is_for_compensation
         || !can_approve(definition, Point::In(element), None)
-}
-
-pub(super) fn indexes(model: &Model) -> impl Iterator<Item = ElementIndex> {
-    (0u32..).map(ElementIndex).take(model.definition().elements.len())
 }
 
 /// What a step is to a rule.

@@ -71,7 +71,7 @@ fn check_payments(
         if comes_anew(node) && !is_dropped {
             return Err(format!("{id} has paid, and would pay again in the new version; {STAY}"));
         }
-        let mut all = (0u32..).map(ElementIndex).zip(&new.definition().elements);
+        let mut all = new.definition().indexed();
         let other = all.find(|it| {
             calls::is_payment_in(ctx, new, it.0) && (is_dropped || !known.contains(&it.0))
         });

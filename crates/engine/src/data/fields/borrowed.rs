@@ -143,7 +143,7 @@ fn is_whole_result(field: &FormField) -> Option<bool> {
 
 /// True if a file has its own way to compute a variable.
 fn computes(ctx: &Ctx<'_>, name: &str) -> bool {
-    let mut elements = (0u32..).map(ElementIndex).zip(&ctx.model.definition().elements);
+    let mut elements = ctx.model.definition().indexed();
     ctx.model.field(name).and_then(is_whole_result).is_some()
         || elements.any(|(at, it)| {
             model::results(it).any(|it| it == name) || ctx.model.calculated_at(at).0.contains(&name)

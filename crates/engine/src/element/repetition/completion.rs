@@ -69,7 +69,7 @@ fn may_refuse_by_variable(
 fn added_runs(ctx: &Ctx<'_>, activity: LocalId) -> u32 {
     let open = &ctx.state().activities()[&activity];
     let added = ctx.state().runs_added_at((open.branch, open.element)).fold(0, |sum, _| sum + 1);
-    let is_inside = |at| ctx.model.around(at).any(|it| it == open.element);
+    let is_inside = |at| ctx.model.is_inside(at, open.element);
     let asks_people = || choices::all(ctx).any(|it| is_decision(ctx.element(it)) && is_inside(it));
     if added > 0 && asks_people() { added } else { 0 }
 }

@@ -344,7 +344,3 @@ fn is_guard(file: &Definition, node: ElementIndex) -> bool {
 fn is_task(file: &Definition, node: ElementIndex) -> bool {
     matches!(file.element(node).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
 }
-
-fn all(file: &Definition) -> impl Iterator<Item = ElementIndex> {
-    (0u32..).map(ElementIndex).take(file.elements.len())
-}

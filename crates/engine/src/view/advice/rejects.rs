@@ -8,7 +8,7 @@ use crate::flow::join::is_join;
 use crate::model::Model;
 
 pub(super) fn advice(model: &Model) -> impl Iterator<Item = Advice> {
-    let all = (0u32..).map(ElementIndex).zip(&model.definition().elements);
+    let all = model.definition().indexed();
     let goes_on = |it: &Element| matches!(&it.kind, ElementKind::UserTask(task) if task.rules().on_reject == OnReject::Line);
     all.filter(move |it| goes_on(it.1)).filter_map(|(at, task)| {
         let (id, is_read) = (task.id.as_str(), model.is_reject_read(at));

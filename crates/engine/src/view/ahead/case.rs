@@ -3,7 +3,7 @@
 //! Only what it expects can make it fail. So a new step, another holder or a new required field does no
 //! harm: everybody approves until the node of the next move is open, and nobody has to enter anything.
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::ElementKind;
 use serde::{Deserialize, Serialize};
 
 use super::moves::{MoveKind, TrialMove};
@@ -106,7 +106,7 @@ pub fn run_case(
 pub(super) fn found(walk: &Walk<'_>) -> Expectation {
     let outcome = walk.way.outcome.as_ref().map(|it| it.code.clone());
     let mut found = Expectation { outcome, ..Expectation::default() };
-    for (element, node) in (0u32..).map(ElementIndex).zip(&walk.model.definition().elements) {
+    for (element, node) in walk.model.definition().indexed() {
         let is_no_step = matches!(
             node.kind,
             ElementKind::StartEvent(_)

@@ -5,7 +5,7 @@
 use bpmn::{Definition, ElementIndex, ElementKind};
 
 use super::terms::{begun, ends_waiting, reaches_out};
-use super::{Nodes, all, is_task, reached};
+use super::{Nodes, is_task, reached};
 use crate::data::evaluate::DECISIONS;
 use crate::flow::reach;
 use crate::instance::{DECISION, OUTCOME_VARIABLES};
@@ -27,7 +27,7 @@ impl Versions<'_> {
     /// The nodes of the new version that have other terms, or lead to something else.
     pub(super) fn on_another_course(&self, state: &Instance) -> Nodes {
         let (old, new) = (self.old.definition(), self.new.definition());
-        if !all(old).any(|it| is_task(old, it) || is_rejected_end(old, it)) {
+        if !old.indices().any(|it| is_task(old, it) || is_rejected_end(old, it)) {
             return Nodes::new();
         }
         let kept: Nodes = self.indexes.elements.iter().flatten().copied().collect();
@@ -55,9 +55,10 @@ impl Versions<'_> {
                 || before.into_iter().zip(after).any(|it| leads_elsewhere(is, [it.0.1, it.1.1]))
                 || (!begun.contains(&was) && self.has_other_terms(was, is))
         };
-        let pairs = all(old).filter_map(|it| Some((it, self.indexes.element(it)?)));
+        let pairs = old.indices().filter_map(|it| Some((it, self.indexes.element(it)?)));
         let is_start = |it| matches!(new.element(it).kind, ElementKind::StartEvent(_));
-        let events = all(new)
+        let events = new
+            .indices()
             .filter(|it| !kept.contains(it) && is_start(*it) && ends_waiting(self.new, *it));
         pairs.filter(differs).map(|it| it.1).chain(events).collect()
     }

@@ -3,7 +3,7 @@
 
 use bpmn::{Definition, ElementIndex, ElementKind};
 
-use super::{Nodes, all, is_guard, is_task, not_taken, reached};
+use super::{Nodes, is_guard, is_task, not_taken, reached};
 use crate::account::{Point, can_approve, choices};
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
@@ -21,7 +21,7 @@ impl Versions<'_> {
         let (new, visits) = (self.new.definition(), state.visits_that_stand());
         let visited = visits.iter().filter_map(|it| self.indexes.element(it.1.element));
         let moved = visited.filter(|it| is_task(new, *it));
-        let guards = all(new).filter(|it| is_guard(new, *it));
+        let guards = new.indices().filter(|it| is_guard(new, *it));
         moved.chain(guards).filter(|it| self.new.is_main(*it)).collect()
     }
 
