@@ -53,10 +53,10 @@ pub(crate) fn follow(db: &mut Rows<'_>, before: &Instance, event: &Event) -> Res
 
 fn undo(db: &mut Rows<'_>, instance: Key, told: &DecisionsUndone, revision: u64) -> Result<()> {
     for (key, row) in of_instance(db, instance)? {
-        let undone = if told.undone.contains(&row.revision) {
+        let undone = if told.undoes(row.revision) {
             let (operation, operator) = (told.operation, told.operator.clone());
             Some(Undoer { operation, operator, at: told.at, revision })
-        } else if told.again.contains(&row.revision) {
+        } else if told.restores(row.revision) {
             None
         } else {
             continue;

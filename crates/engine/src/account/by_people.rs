@@ -1,8 +1,10 @@
 //! What a person sets in a called process comes to its caller with the end of the call. It is still that person's word.
 
+use std::cell::LazyCell;
+
 use bpmn::ElementIndex;
 
-use super::{Point, called, calls, choices, straight_on};
+use super::{Point, beside, called, calls, choices, straight_on};
 use crate::approval::lost_refusals::refuses;
 use crate::ctx::Ctx;
 use crate::instance::{Change, Doer, Writer};
@@ -41,7 +43,13 @@ pub(crate) fn are_only_approvers(
     name: &str,
 ) -> bool {
     let state = ctx.state();
-    let next = state.decisions().after(since).find(|it| it.element != node);
+    let next = LazyCell::new(|| {
+        let beside = beside::of(ctx.model, node);
+        state
+            .decisions()
+            .after(since)
+            .find(|it| it.element != node && !beside.contains(&it.element))
+    });
     let has_got_it_back = |it: &Writer| next.is_some_and(|next| next.revision == it.vote);
     let is_approved_by = |at| {
         let mut votes = state.decisions().before(at).take_while(|it| it.revision >= since);

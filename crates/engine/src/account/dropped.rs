@@ -16,8 +16,8 @@ use expr::Value;
 use super::objections::{self, Called};
 use super::recount::Retry;
 use super::{
-    Entry, Point, by_people, called, calls, can_reach, choices, interrupted, rests, still_to_come,
-    tokens, waivers,
+    Entry, Point, beside, by_people, called, calls, can_reach, choices, interrupted, rests,
+    still_to_come, tokens, waivers,
 };
 use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_going_back, is_retracted, is_undone_by_engine, refuses};
@@ -113,8 +113,13 @@ fn says(ctx: &Ctx<'_>) -> BTreeMap<ElementIndex, Say> {
             found.insert(node, say);
         }
     }
+    let undone_at = |vote: &Transition| vote.undone.as_ref().map(|it| it.revision);
+    let last = BTreeMap::from_iter(state.decisions().iter().map(|it| (it.element, undone_at(it))));
     for vote in state.decisions().iter() {
         let earlier = found.remove(&vote.element);
+        if last[&vote.element] != undone_at(vote) {
+            continue;
+        }
         if let Some(undone) = vote
             .undone
             .as_ref()
@@ -159,13 +164,16 @@ fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
         rests::changed(state, root, refused_at, 0).iter().any(|it| it.is_by_initiator);
     let leads = |from, to| can_reach(definition, [Point::Out(from)], None).contains(&Point::In(to));
     let was_asked_too = |it| state.decisions().at(it).any(|vote| vote.revision < refused_at);
+    let beside = beside::of(ctx.model, node);
     let stands_in = |it: ElementIndex| {
-        (has_changed && choices::is_guard(ctx, it))
-            || (choices::is_approver(ctx, it)
+        let is_new_approver = || {
+            choices::is_approver(ctx, it)
                 && it != node
                 && !leads(it, node)
                 && (has_changed || !leads(node, it))
-                && !was_asked_too(it))
+                && !was_asked_too(it)
+        };
+        !beside.contains(&it) && ((has_changed && choices::is_guard(ctx, it)) || is_new_approver())
     };
     let (is_guard, is_paid) = (guards(ctx, node), calls::has_payment_behind(ctx, node));
     let has_other = || {
@@ -217,8 +225,8 @@ fn with_refusal(ctx: &Ctx<'_>, calls: Vec<Called>) -> Vec<(Called, bool)> {
                 let how = vote.undone.as_ref().map(|it| it.operation);
                 matches!(how, Some(UndoneBy::Back(BackKind::ByCaller | BackKind::ToCaller)))
                     && (objections::undoer(vote).is_none() || outlasts_return(there, vote))
-                    && is_last_word(there, vote)
                     && !answered.contains(&place(vote))
+                    && is_last_word(there, vote)
             };
             let votes = there.state().decisions();
             let own = votes.iter().filter(is_lost).map(|it| guards(there, it.element));
@@ -391,12 +399,14 @@ fn of_earlier_call(ctx: &Ctx<'_>) -> Vec<Undone> {
             let outside = changed.iter().map(|it| (author_or_callers(ctx, it), it.clone()));
             reasons(ctx, (node, guards(ctx, node)), outside.chain(inside).collect(), firm)
         };
-        let (mut nodes, newer) = (BTreeMap::new(), decided.clone());
+        let (mut nodes, mut unanswered, newer) =
+            (BTreeMap::new(), BTreeMap::new(), decided.clone());
         for vote in there.state().decisions().iter() {
             let node = earlier_call::same_node(there, vote.element, ctx);
             let is_open = |it: &ElementIndex| {
+                let find = || objections::unanswered_at(ctx, *it);
                 !newer.contains(it)
-                    || (refuses(vote) && objections::unanswered_at(ctx, *it).contains(vote))
+                    || (refuses(vote) && unanswered.entry(*it).or_insert_with(find).contains(vote))
             };
             let Some(node) = node.filter(is_open) else { continue };
             decided.insert(node);

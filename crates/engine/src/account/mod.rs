@@ -26,6 +26,7 @@ pub(crate) mod levels;
 mod times;
 mod unfinished_calls;
 mod versions;
+pub(crate) mod beside;
 pub(crate) mod skipped;
 pub(crate) mod interrupted;
 pub(crate) mod choices;

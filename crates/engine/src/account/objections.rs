@@ -93,33 +93,43 @@ pub(crate) fn unanswered(
         let node = earlier_call::same_node(ctx, node, there).filter(|_| shared.request)?;
         Some(Vec::from_iter(there.state().decisions().at(node).cloned()))
     };
-    let (state, finished) = (ctx.state(), Vec::from_iter(finished(ctx.state(), node)));
+    let (state, earlier) = (ctx.state(), earlier_call::replaced(ctx, of_call));
+    let earlier = earlier.iter().rev().flatten().flatten().map(|it| (it, false));
+    let own = state.decisions().at(node).map(|it| (it, true));
+    let all = earlier.chain(own).filter(|it| !is_retracted(it.0));
+    let mut people =
+        BTreeSet::from_iter(all.clone().filter(|it| counts(it.0)).map(|it| &it.0.operator));
+    if people.is_empty() {
+        return Vec::new();
+    }
+    let finished = Vec::from_iter(finished(state, node));
     let is_answered = |vote: &Transition, since: u64| {
         finished.iter().any(|it| it.gave >= since && turns::answers(ctx, it, &vote.operator))
     };
-    let earlier = earlier_call::replaced(ctx, of_call);
-    let earlier = earlier.iter().rev().flatten().flatten().filter(|it| !is_answered(it, 0));
     let is_of_request = |vote: &Transition| {
         vote.undone.as_ref().is_none_or(|it| it.revision > state.account().submitted_at())
             || is_same_request(ctx, Instance::ROOT_BRANCH, node, vote.revision)
     };
-    let own = state.decisions().at(node);
-    let own = own.filter(|it| !is_answered(it, it.revision) && is_of_request(it));
-    // Somebody in a temporary step, or who was added, speaks only for themselves.
-    let speaks_for_all = |vote: &Transition| {
-        rules_of(ctx, node).mode == Mode::Any
-            && !state.account().may_have_taken_steps()
-            && state.ever_added_at(node).all(|it| it.person != vote.operator)
-            && !has_turns(ctx, node)
+    let is_open = |vote: &Transition, is_own: bool| match is_own {
+        true => !is_answered(vote, vote.revision) && is_of_request(vote),
+        false => !is_answered(vote, 0),
     };
-    let mut found: Vec<Transition> = Vec::new();
-    for vote in earlier.chain(own).filter(|it| !is_retracted(it)) {
-        let decides_node = !found.is_empty() && !refuses(vote) && speaks_for_all(vote);
-        found.retain(|it| !decides_node && it.operator != vote.operator);
-        if counts(vote) {
-            found.push(vote.clone());
+    // Somebody in a temporary step, or who was added, speaks only for themselves.
+    let one_is_enough = rules_of(ctx, node).mode == Mode::Any
+        && !state.account().may_have_taken_steps()
+        && !has_turns(ctx, node);
+    let added = BTreeSet::from_iter(state.ever_added_at(node).map(|it| it.person));
+    let mut found = Vec::new();
+    for (vote, is_own) in all.rev() {
+        let decides_node = one_is_enough && !refuses(vote) && !added.contains(&vote.operator);
+        if (decides_node || people.contains(&vote.operator)) && is_open(vote, is_own) {
+            found.extend((people.remove(&vote.operator) && counts(vote)).then(|| vote.clone()));
+            if decides_node || people.is_empty() {
+                break;
+            }
         }
     }
+    found.reverse();
     found
 }
 

@@ -211,8 +211,8 @@ fn dropped(ctx: &Ctx<'_>) -> Vec<String> {
     let jobs = records.flat_map(|(visit, it)| made(ctx, *visit, it));
     // A decision is marked as undone only at the end of the step.
     let holds = valid_decisions::held(ctx.model, state);
-    let cashiers =
-        of_people(ctx).filter(|it| !holds.contains_key(&it.revision)).map(|it| id(ctx, it));
+    let undone = state.decisions().iter().filter(|it| !holds.contains_key(&it.revision));
+    let cashiers = undone.filter(|it| has_paid(ctx, it)).map(|it| id(ctx, it));
     jobs.chain(cashiers).collect()
 }
 
@@ -272,11 +272,11 @@ fn unfinished(ctx: &Ctx<'_>, spot: Spot) -> Option<(Vec<String>, u64)> {
         None => {
             interrupted::event_behind(ctx, spot).filter(|_| visit.done.is_none())?;
             let holds = valid_decisions::held(ctx.model, state);
-            let votes = of_people(ctx).filter(|it| {
-                it.element == visit.element
-                    && it.revision <= visit.gave
+            let votes = state.decisions().at(visit.element).filter(|it| {
+                it.revision <= visit.gave
                     && !holds.contains_key(&it.revision)
                     && it.undone.as_ref().is_none_or(|it| it.revision >= visit.gave)
+                    && has_paid(ctx, it)
             });
             (votes.map(|it| id(ctx, it)).collect(), 0)
         }
@@ -313,8 +313,8 @@ fn way_for(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Spot> {
 fn paid_at(ctx: &Ctx<'_>, visit: &Visit) -> Vec<String> {
     let own = (visit.element, visit.number);
     let work = ctx.state().effects().get(own).map(|it| made(ctx, own, it));
-    let votes =
-        of_people(ctx).filter(|it| visit.decided.iter().any(|own| own.revision == it.revision));
+    let votes = visit.decided.iter().filter_map(|it| ctx.state().decisions().get(it.revision));
+    let votes = votes.filter(|it| has_paid(ctx, it));
     work.into_iter().flatten().chain(votes.map(|it| id(ctx, it))).collect()
 }
 
@@ -336,14 +336,14 @@ fn made(ctx: &Ctx<'_>, visit: VisitId, record: &EffectRecord) -> Vec<String> {
         Vec::from_iter(jobs.chain(of_people(there).map(|it| id(there, it))))
     };
     let inside = children(record).iter().filter_map(|it| called::inside(ctx, *it, all)).flatten();
-    let has_paid = match record.work {
+    let is_sent = match record.work {
         Doer::Job(..) => true,
         Doer::Call(..) => record.state == EffectState::Done,
         Doer::Instance => false,
     };
     inside
         .chain(
-            (has_paid
+            (is_sent
                 && ctx.model.around(visit.0).any(|it| pays(ctx.element(it)))
                 && source.extras().pays != Some(false))
             .then(|| source.id.clone()),
@@ -351,22 +351,25 @@ fn made(ctx: &Ctx<'_>, visit: VisitId, record: &EffectRecord) -> Vec<String> {
         .collect()
 }
 
-/// The decisions by which people have paid, unless a handler undoes that. Whom they have added only approves.
-pub(crate) fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transition> {
-    let state = ctx.state();
-    state.decisions().iter().filter(move |vote| {
-        pays(ctx.element(vote.element))
-            && vote.decision.as_deref().is_none_or(|word| {
-                is_yes(word) || !(is_refusal(word) || leads_back(ctx, vote.element, word))
-            })
-            && state.ever_added_at(vote.element).all(|it| it.person != vote.operator)
-            && !is_refunded(ctx, vote.element, vote.revision)
-    })
+/// The decisions by which people have paid.
+fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transition> {
+    ctx.state().decisions().iter().filter(|it| has_paid(ctx, it))
+}
+
+/// True if somebody has paid with a decision, unless a handler undoes that. Whom they have added only approves.
+pub(crate) fn has_paid(ctx: &Ctx<'_>, vote: &Transition) -> bool {
+    pays(ctx.element(vote.element))
+        && vote.decision.as_deref().is_none_or(|word| {
+            is_yes(word) || !(is_refusal(word) || leads_back(ctx, vote.element, word))
+        })
+        && ctx.state().ever_added_at(vote.element).all(|it| it.person != vote.operator)
+        && !is_refunded(ctx, vote.element, vote.revision)
 }
 
 /// True if somebody has paid with the vote in a work item.
 pub(crate) fn has_paid_in(ctx: &Ctx<'_>, item: LocalId) -> bool {
-    of_people(ctx).any(|it| it.task == item && it.undone.is_none())
+    let mut all = ctx.state().decisions().iter();
+    all.any(|it| it.task == item && it.undone.is_none() && has_paid(ctx, it))
 }
 
 /// True if the lines lead from a task that pays back to it for a word, and not for a plain yes.

@@ -2,7 +2,7 @@
 //! not overrule an objection among them, and neither does a colleague who is quicker.
 
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex, Mode, Veto};
@@ -14,7 +14,7 @@ use crate::account::weight::{self, Weight};
 use crate::ctx::Ctx;
 use crate::element::repetition;
 use crate::event::{AssignedHow, BackKind, UndoneBy, VotePart};
-use crate::instance::{AddedApprover, Instance, ItemState, Measure, Task, Transition, WorkItem};
+use crate::instance::{AddedApprover, Instance, ItemState, Task, Transition, WorkItem};
 use crate::key::LocalId;
 use crate::people::Opening;
 use crate::people::gaps::counts_everybody;
@@ -84,21 +84,20 @@ fn lost_at(
             && state.item(it.task).is_none()
             && !standing.contains(&it.revision)
     };
-    let is_of_round = |it: &&Transition| {
+    let is_of_round = |it: &Transition| {
         let is_here = open.is_some_and(|task| task.items.contains_key(&it.task));
         is_here
             || (is_again
                 && (is_undone_by_engine(it) || !counts(ctx, node, it) || is_just_undone(it)))
     };
-    let own = state.decisions().at(node).filter(is_of_round);
-    let mut objectors = BTreeSet::new();
-    for it in earlier.iter().chain(own).filter(|it| !is_retracted(it)) {
-        match counts(ctx, node, it) {
-            true => objectors.insert(it.operator.clone()),
-            false => objectors.remove(&it.operator),
-        };
+    let own = state.decisions().at(node).map(|it| (it, true));
+    let mut last = BTreeMap::new();
+    for (it, is_own) in earlier.iter().map(|it| (it, false)).chain(own).rev() {
+        if !is_retracted(it) && !last.contains_key(&it.operator) && (!is_own || is_of_round(it)) {
+            last.insert(&it.operator, it);
+        }
     }
-    objectors
+    last.into_values().filter(|it| counts(ctx, node, it)).map(|it| it.operator.clone()).collect()
 }
 
 /// The people whose places stay at a node even if they have left: their objection is lost, or their reject has no answer and
@@ -110,8 +109,9 @@ pub(crate) fn indispensable(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<Strin
         return BTreeSet::new();
     }
     let mut found = objectors_at(ctx, node);
-    for (id, _) in state.activities().having(Measure::Tasks).filter(|it| it.1.element == node) {
-        found.extend(objectors(ctx, *id, objects));
+    let decided_in = state.decisions().at(node).filter_map(|it| Some(state.item(it.task)?.0));
+    for task in BTreeSet::from_iter(decided_in) {
+        found.extend(objectors(ctx, task, objects));
     }
     let mut found = with_their_places(state, node, found);
     if *veto != Veto::Nobody {
@@ -253,14 +253,11 @@ pub(super) fn was_objected_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> bo
     let own = [found.person(), found.meant_for()].into_iter().flatten();
     let others = |person| state.others_in_place_of((open.branch, open.element), person);
     let people = BTreeSet::from_iter(own.clone().chain(own.flat_map(others)));
-    let is_on_path = |it: &Transition| {
-        let path = state.branch(open.branch).path.iter();
-        path.flat_map(|visit| &visit.decided).any(|other| other.revision == it.revision)
-    };
-    let mut said = state.decisions().iter().filter(|it| {
-        it.element == open.element && people.contains(it.operator.as_str()) && !is_retracted(it)
-    });
-    said.rfind(|it| it.undone.is_some() || is_on_path(it))
+    let on_path = state.branch(open.branch).path.iter().flat_map(|visit| &visit.decided);
+    let on_path = BTreeSet::from_iter(on_path.map(|it| it.revision));
+    let said = state.decisions().at(open.element);
+    said.filter(|it| people.contains(it.operator.as_str()) && !is_retracted(it))
+        .rfind(|it| it.undone.is_some() || on_path.contains(&it.revision))
         .is_some_and(|it| objects(ctx, open.element, it))
         || objectors(ctx, task, objects).iter().any(|it| people.contains(it.as_str()))
         || added_before::refusing(ctx, open.branch, open.element)

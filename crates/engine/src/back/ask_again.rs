@@ -365,8 +365,8 @@ fn came_with_payment(ctx: &Ctx<'_>, entry: &Entry) -> bool {
     let state = ctx.state();
     let began = state.revision() - ctx.events().len() as u64;
     let is_payment = |vote: u64| {
-        let mut all = account::paid_before::of_people(ctx);
-        vote > began && all.any(|it| it.revision == vote && it.element != entry.element)
+        let made = state.decisions().get(vote).filter(|it| it.element != entry.element);
+        vote > began && made.is_some_and(|it| account::paid_before::has_paid(ctx, it))
     };
     entry.names.iter().filter_map(|it| state.writer_of(it)).any(|it| is_payment(it.vote))
 }

@@ -133,9 +133,9 @@ pub struct WentStraightBack {
 /// Decisions of people that no longer count, because no visit and no open task has them any more.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DecisionsUndone {
-    /// Revisions of these decisions.
+    /// Revisions of these decisions, in order.
     pub undone: Vec<u64>,
-    /// Revisions of decisions that count again.
+    /// Revisions of decisions that count again, in order.
     pub again: Vec<u64>,
     /// True if the change also concerns decisions that are not named. 0.1.0 names only the newest 20.
     pub is_older: bool,
@@ -147,6 +147,20 @@ pub struct DecisionsUndone {
     pub operator: Option<String>,
     /// When it happened.
     pub at: Millis,
+}
+
+impl DecisionsUndone {
+    /// True if it undoes the decision of a revision.
+    #[must_use]
+    pub fn undoes(&self, revision: u64) -> bool {
+        self.undone.binary_search(&revision).is_ok()
+    }
+
+    /// True if the decision of a revision counts again.
+    #[must_use]
+    pub fn restores(&self, revision: u64) -> bool {
+        self.again.binary_search(&revision).is_ok()
+    }
 }
 
 /// Operations that move tokens without following the flow.

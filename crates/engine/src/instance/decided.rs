@@ -1,5 +1,5 @@
-//! Every decision that people have made in an instance, undone ones included. None is forgotten, so no rule depends on
-//! how many have followed it.
+//! Every decision that people have made at the nodes of an instance, undone ones included. So no rule depends on how many
+//! have followed one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -91,25 +91,25 @@ impl<'de> Deserialize<'de> for Decisions {
 }
 
 impl Instance {
-    pub(super) fn keep_decision(&mut self, decision: Arc<Transition>) {
-        self.decisions.0.insert(decision.revision, decision);
+    pub(super) fn keep_decision(&mut self, decision: Transition) {
+        self.decisions.0.insert(decision.revision, Arc::new(decision));
         let hidden = self.decisions.newest_hidden().map_or(0, |it| it.changed);
         self.decisions_gap = self.decisions_gap.max(hidden);
     }
 
     /// Marks decisions that no longer count, and those that count again.
     pub(super) fn mark_decisions(&mut self, told: &DecisionsUndone) {
-        let hidden = self.decisions.newest_hidden().map_or(0, |it| it.revision);
-        let mut counts = Vec::from_iter(told.again.iter().map(|it| (*it, true)));
-        counts.extend(told.undone.iter().map(|it| (*it, false)));
+        let mut counts = BTreeMap::new();
         if told.is_older {
             let held = self.held_decisions(|_| true);
-            let older = self.decisions.before(hidden + 1).map(|it| {
-                (it.revision, !self.is_let_go && held.contains_key(&it.revision), &it.undone)
-            });
-            counts.extend(older.filter(|it| it.1 == it.2.is_some()).map(|it| (it.0, it.1)));
+            let holds = |it: &Transition| !self.is_let_go && held.contains_key(&it.revision);
+            let unmarked = self.decisions.iter().filter(|it| holds(it) == it.undone.is_some());
+            counts.extend(unmarked.map(|it| (it.revision, holds(it))));
         }
-        if told.is_older || counts.iter().any(|it| it.0 <= hidden) {
+        counts.extend(told.again.iter().map(|it| (*it, true)));
+        counts.extend(told.undone.iter().map(|it| (*it, false)));
+        let hidden = self.decisions.newest_hidden().map_or(0, |it| it.revision);
+        if told.is_older || counts.keys().next().is_some_and(|it| *it <= hidden) {
             self.decisions_gap = self.revision;
         }
         let (operation, at, revision) = (told.operation, told.at, self.revision);

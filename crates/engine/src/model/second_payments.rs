@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use bpmn::{ElementIndex, ElementKind, SubProcessKind};
 
 use super::{Model, ModelProblem};
+use crate::account::beside::branches_at;
 use crate::account::paid_before::Purpose;
-use crate::account::paid_before::together::{branches_at, go_together};
+use crate::account::paid_before::together::go_together;
 use crate::account::{Point, straight_to};
 use crate::flow::signal::is_interrupting;
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind, Who};
 
+use crate::account::beside;
 use crate::approval::is_approval;
 use crate::approval::vote::counting_part;
 use crate::back::{Spot, rules_of, visits_left};
@@ -88,10 +89,9 @@ impl<'s> Passed<'s> {
         let mut own = self.visit.decided.iter().filter(|it| it.operator == user);
         let units = self.done.vote.iter().flat_map(|vote| &vote.units);
         let is_alone = units.filter(|unit| unit.part != VotePart::Assist).count() < 2;
-        let first = ctx.state().decisions().first().map(|it| it.element);
         own.any(|it| it.decision.as_deref() == Some("submit"))
             || rules_of(ctx, self.element()).participants.is_empty()
-            || (is_alone && first == Some(self.element()))
+            || (is_alone && beside::first_decided(ctx, self.element()) == Some(self.element()))
     }
 
     /// The decision of a person in a temporary step.

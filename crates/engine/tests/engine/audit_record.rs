@@ -133,7 +133,7 @@ fn a_rule_stands_there_as_it_was_with_its_waiver() {
 }
 
 #[test]
-fn a_decision_that_the_instance_has_forgotten_is_undone_too() {
+fn a_decision_that_the_standing_no_longer_shows_is_undone_too() {
     let people = Vec::from_iter((0..25).map(|it| format!("p{it}")));
     let file = TWO.replace("who=fay", &format!("who={} +mode=all", people.join(",")));
     let votes = String::from_iter(people.iter().map(|it| format!("complete a user={it}; ")));

@@ -212,7 +212,7 @@ fn a_timer_does_not_pass_over_a_lost_reject_in_a_call() {
 }
 
 #[test]
-fn a_deadline_heeds_a_reject_that_an_earlier_call_no_longer_keeps() {
+fn a_deadline_heeds_a_reject_behind_many_decisions_of_an_earlier_call() {
     let people = Vec::from_iter((0..22).map(|it| format!("p{it}")));
     let called = WITH_DEADLINE.replace("pia,quin", &format!("pia,quin,{}", people.join(",")));
     let mut family = Family::start(BESIDE, &format!("start s -> b\n{called}"));

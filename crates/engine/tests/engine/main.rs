@@ -47,6 +47,7 @@ mod hidden_words;
 mod later_rounds;
 mod levels;
 mod grants;
+mod long_requests;
 mod lost_events;
 mod paying_calls;
 mod lost_refusals;

@@ -426,7 +426,7 @@ fn the_value_that_comes_with_a_reject_is_refused_too() {
 }
 
 #[test]
-fn a_correction_of_the_initiator_is_not_owed_when_its_round_is_forgotten() {
+fn a_correction_of_the_initiator_is_not_owed_after_many_rounds() {
     let text = "start s -> f\nand f -> a, b\nuser a who=ann +guarded=amount -> x
         xor x -> d [= decision = \"reject\"], j default\nuser d assignee==initiator -> a
         user b who=bob +guarded=amount -> j\nand j -> z\nuser z who=zed -> e\nend e";
@@ -440,7 +440,7 @@ fn a_correction_of_the_initiator_is_not_owed_when_its_round_is_forgotten() {
 }
 
 #[test]
-fn a_node_that_has_never_refused_has_no_forgotten_refusal() {
+fn a_deadline_passes_a_node_that_has_never_refused_after_many_decisions() {
     let board = Vec::from_iter((0..21).map(|it| format!("p{it}")));
     let round = Vec::from_iter(board.iter().map(|it| format!("complete m user={it}"))).join("; ");
     let process = format!(

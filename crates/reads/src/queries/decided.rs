@@ -1,5 +1,5 @@
 //! Reads what only the history says about the decisions of people: for whom a substitute made one,
-//! and what undid one that the instance no longer keeps.
+//! and what undid one at a node that a migration has dropped.
 
 use std::collections::BTreeMap;
 
@@ -47,7 +47,7 @@ impl Decided {
                 let (operation, operator) = (it.operation, it.operator.clone());
                 let undoer = Undoer { operation, operator, at: it.at, revision };
                 self.undone.extend(it.undone.iter().map(|made| (*made, undoer.clone())));
-                self.undone.retain(|made, _| !it.again.contains(made));
+                self.undone.retain(|made, _| !it.restores(*made));
             }
             _ => {}
         }
@@ -63,11 +63,6 @@ impl Reading<'_> {
             decided.note(revision, &event);
         }
         facts.check()?;
-        // Decisions may be older than these facts.
-        for kept in instance.decisions().iter() {
-            decided.revisions.insert((kept.task, kept.at), kept.revision);
-            decided.undone.extend(kept.undone.clone().map(|it| (kept.revision, it)));
-        }
         Ok(decided)
     }
 }

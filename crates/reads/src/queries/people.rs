@@ -248,10 +248,12 @@ impl Reading<'_> {
             *last = instance.map(|it| self.decided(&it).map(|all| (it, all))).transpose()?;
         }
         let Some((instance, decided)) = last else { return Ok(None) };
+        let (item, at) = (place.key.local(), place.at);
+        let kept = instance.decisions().iter().rfind(|it| (it.task, it.at) == (item, at));
         Ok(Card::all_of(instance, CardKind::Instance).pop().map(|card| Sequel {
             card,
-            undone: decided.undone(place.key.local(), place.at).cloned(),
-            absent: decided.absent(place.key.local(), user),
+            undone: kept.map_or_else(|| decided.undone(item, at), |it| it.undone.as_ref()).cloned(),
+            absent: decided.absent(item, user),
         }))
     }
 

@@ -244,7 +244,7 @@ fn follow(
     if found.is_none() && !state.account().has_refusal() && !ctx.model.has_calls() {
         return;
     }
-    let votes = state.decisions().iter().filter(|it| it.element == node && !is_retracted(it));
+    let votes = state.decisions().at(node).filter(|it| !is_retracted(it));
     says.extend(votes.filter(|it| takes(it)).filter_map(|it| match refuses(it) {
         true => it.undone.is_some().then_some((it.revision, Say::Refuses(&it.operator))),
         false => it.undone.is_none().then_some((it.revision, Say::Agrees(&it.operator))),
@@ -269,8 +269,16 @@ fn follow(
         return;
     }
     says.sort_by_key(|it| it.0);
-    for (_, say) in says.into_iter().filter(|it| is_of_request(it.0)) {
+    for (at, say) in says {
+        let has_refused = |person: &str| found.as_ref().is_some_and(|it| it.contains(person));
+        let changes_something = match say {
+            Say::Refuses(person) => !has_refused(person),
+            Say::Agrees(person) => has_refused(person),
+            Say::IsRefused => found.is_none(),
+            Say::IsApproved(_) => found.is_some(),
+        };
         match say {
+            _ if !changes_something || !is_of_request(at) => {}
             Say::Refuses(person) => _ = found.get_or_insert_default().insert(person.to_owned()),
             Say::Agrees(person) => _ = found.take_if(|it| it.remove(person) && it.is_empty()),
             Say::IsRefused => _ = found.get_or_insert_default(),

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind, Throw, Trigger};
 
 use super::Purpose;
+use crate::account::beside::{branches_at, is_fork};
 use crate::account::interrupted::throws_of;
 use crate::account::{Point, can_reach, reach_until, straight_on, straight_to};
 use crate::flow::join::is_join;
@@ -165,30 +166,6 @@ fn may_be_ended_beside(model: &Model, step: ElementIndex) -> bool {
     let branches = branches.filter(|it| !behind.contains(it));
     let beside = reach_until(definition, branches, |it| it == Point::In(step) || is_one_again(it));
     beside.into_iter().any(|it| cuts_off(it.element()))
-}
-
-/// The places at which an element can begin branches that run together.
-pub(crate) fn branches_at(model: &Model, at: ElementIndex) -> Vec<Point> {
-    let (definition, element) = (model.definition(), model.definition().element(at));
-    match &element.kind {
-        ElementKind::BoundaryEvent { host, interrupting: false, .. } => {
-            vec![Point::Out(at), Point::Out(*host)]
-        }
-        ElementKind::ExclusiveGateway | ElementKind::EventBasedGateway { .. } => Vec::new(),
-        _ => {
-            let lines = element.outgoing.iter().filter(|it| Some(**it) != element.default_flow);
-            lines.map(|it| Point::In(definition.flow(*it).target)).collect()
-        }
-    }
-}
-
-/// True for an element that takes all of its several lines.
-fn is_fork(model: &Model, at: ElementIndex) -> bool {
-    let (definition, element) = (model.definition(), model.definition().element(at));
-    let is_plain = || element.outgoing.iter().all(|it| definition.flow(*it).condition.is_none());
-    element.outgoing.len() > 1
-        && branches_at(model, at).len() == element.outgoing.len()
-        && (element.kind == ElementKind::ParallelGateway || is_plain())
 }
 
 /// True for an element that begins a branch beside the flow, or undoes work.

@@ -103,7 +103,8 @@ fn is_prepared(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
         || state.account().changes_at(0).filter(|it| it.1.before.iter().any(|it| &*it.0 == name));
     writes().next().filter(|_| !is_verdict(ctx, name)).is_some_and(|(at, change)| {
         let vote = change.writer.as_ref().map_or(at, |it| it.vote);
-        let was_decided = || state.decisions().at(node).any(|it| it.revision >= vote);
+        let was_decided =
+            || state.decisions().at(node).next_back().is_some_and(|it| it.revision >= vote);
         (at < opened_at(ctx, node) || was_decided())
             && writes().any(|it| is_entered(ctx, it.1, name))
     })

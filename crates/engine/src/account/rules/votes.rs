@@ -3,6 +3,7 @@
 //! Only a decision that a person has made, and that still stands, is found here. A skip, the pass of a deadline
 //! and the move of an administrator leave none.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Text};
@@ -12,7 +13,8 @@ use super::force::{Force, of_process};
 use super::reach::Stake;
 use crate::account::objections::{self, Called, Refused};
 use crate::account::weight::Weight;
-use crate::account::{self, called, choices, rests, weight, words};
+use crate::account::{self, beside, called, choices, rests, weight, words};
+use crate::approval::lost_refusals::refuses;
 use crate::back::{Spot, rules_of};
 use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
@@ -229,15 +231,14 @@ fn cast(
         && !task.is_some_and(|it| is_overruled(it, vote.task));
     let may_be_request = is_hers && !note.is_step && is_draft(ctx, vote.element, word);
     let follows_own_refusal = || {
-        let last = state.decisions().before(vote.revision).next();
-        last.is_some_and(|it| {
-            it.operator == vote.operator
-                && it.element != vote.element
-                && it.decision.as_deref().is_some_and(crate::is_refusal)
-        })
+        let beside = LazyCell::new(|| beside::of(ctx.model, vote.element));
+        let mut earlier = state.decisions().before(vote.revision);
+        let is_own = |it: &Transition| it.operator == vote.operator;
+        let last = earlier.find(|it| is_own(it) || !beside.contains(&it.element));
+        last.is_some_and(|it| is_own(it) && it.element != vote.element && refuses(it))
     };
     let is_unclear = word.map_or_else(
-        || !note.is_step && follows_own_refusal(),
+        || !note.is_step && state.account().has_refusal() && follows_own_refusal(),
         |it| weight::of(ctx, vote.element, it) > Weight::Plain,
     );
     Some(Cast {
@@ -254,8 +255,7 @@ fn cast(
 
 /// True for a decision whose word says that it submits, and for one without a word in the first task.
 fn is_draft(ctx: &Ctx<'_>, node: ElementIndex, word: Option<&str>) -> bool {
-    let is_first = ctx.state().decisions().first().is_some_and(|it| it.element == node);
-    word.map_or(is_first, words::is_submit)
+    word.map_or_else(|| beside::first_decided(ctx, node) == Some(node), words::is_submit)
 }
 
 /// True if somebody who was added behind a work item has rejected, which is then its vote.
@@ -271,7 +271,7 @@ fn is_overruled(task: &Task, item: LocalId) -> bool {
 /// initiator or a stand-in has made it.
 pub(crate) fn is_request(ctx: &Ctx<'_>, node: ElementIndex, is_hers: bool) -> bool {
     let ElementKind::UserTask(task) = &ctx.element(node).kind else { return true };
-    let is_first = || ctx.state().decisions().first().is_none_or(|it| it.element == node);
+    let is_first = || beside::first_decided(ctx, node).is_none_or(|it| it == node);
     // An expression that reads more may choose an approver, and a task for everybody may well be an approval.
     let variable = ctx.model.definition().initiator_variable.as_deref();
     let names_her = |assignee: &Text| {
@@ -292,7 +292,9 @@ fn unnoted(ctx: &Ctx<'_>, force: &Force, vote: &Transition) -> VoteNoted {
         vote: vote.revision,
         by: capacity(&force.directory, by, &[]),
         in_place_of: None,
-        for_initiator: handed.copied().unwrap_or(ctx.state().has_stood_in(vote.element, by))
+        for_initiator: handed
+            .copied()
+            .unwrap_or_else(|| ctx.state().has_stood_in(vote.element, by))
             || ctx.state().initiator().is_some_and(stands_in),
         through: None,
         is_step: false,

@@ -87,13 +87,9 @@ impl Instance {
             Event::Back(BackEvent::DecisionsUndone(told))
                 if told.operation == UndoneBy::Back(BackKind::Retract) =>
             {
-                self.account.forget_objections(|it| told.undone.contains(&it.at));
+                self.account.forget_objections(|it| told.undoes(it.at));
                 if self.account.has_refusal {
-                    self.account
-                        .seldom()
-                        .objections
-                        .rejects
-                        .retain(|it| !told.undone.contains(&it.at));
+                    self.account.seldom().objections.rejects.retain(|it| !told.undoes(it.at));
                 }
             }
             _ => {}

@@ -76,12 +76,11 @@ impl Instance {
     /// Who has decided a node in the initiator's place. A retract or return gives them a new work item there.
     fn stand_ins_at(&self, node: ElementIndex) -> impl Iterator<Item = &str> {
         let book = self.account.rules();
-        let votes = self.decisions().iter().filter(move |it| {
-            it.element == node
-                && book.is_some_and(|book| {
-                    book.handed.get(&it.task) == Some(&true)
-                        || book.notes.get(&it.revision).is_some_and(|it| it.for_initiator)
-                })
+        let votes = book.into_iter().flat_map(move |book| {
+            self.decisions().at(node).filter(|it| {
+                book.handed.get(&it.task) == Some(&true)
+                    || book.notes.get(&it.revision).is_some_and(|it| it.for_initiator)
+            })
         });
         votes.map(|it| it.operator.as_str())
     }

@@ -215,13 +215,7 @@ impl Instance {
     }
 
     /// Keeps a decision of a person.
-    fn note_decision(
-        &mut self,
-        item: LocalId,
-        operator: &str,
-        decision: Option<&str>,
-        at: Millis,
-    ) -> Arc<Transition> {
+    fn note_decision(&mut self, item: LocalId, operator: &str, decision: Option<&str>, at: Millis) {
         let task = self.items.get(&item).copied().unwrap_or(item);
         let element = self.activity_mut(task).element;
         let transition = Transition {
@@ -235,9 +229,7 @@ impl Instance {
             changed: self.revision,
         };
         self.last_transition = Some(transition.clone());
-        let transition = Arc::new(transition);
-        self.keep_decision(transition.clone());
-        transition
+        self.keep_decision(transition);
     }
 
     /// Closes a task. Its visit keeps the result and the decisions of people.

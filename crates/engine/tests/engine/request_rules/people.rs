@@ -286,7 +286,7 @@ fn a_word_with_a_way_of_its_own_meets_no_rule() {
 }
 
 #[test]
-fn an_approval_does_not_count_over_a_later_reject_that_is_forgotten() {
+fn an_approval_does_not_count_over_a_later_reject_of_long_ago() {
     let file = format!(
         "{CFO}\nstart s -> a\nuser a who=fay -> b\nuser b who=ann -> c
         user c who=fay,bob,zed +onReject=b -> pay\n{PAY}"
