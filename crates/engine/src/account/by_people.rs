@@ -1,13 +1,11 @@
 //! What a person sets in a called process comes to its caller with the end of the call. It is still that person's word.
 
-use std::cell::LazyCell;
-
 use bpmn::ElementIndex;
 
-use super::{Point, beside, called, calls, choices, straight_on};
+use super::{Point, beside, called, calls, can_approve, choices, straight_on};
 use crate::approval::lost_refusals::refuses;
 use crate::ctx::Ctx;
-use crate::instance::{Change, Doer, Writer};
+use crate::instance::{Change, Doer, Transition, Writer};
 
 /// True if a person has made the change of a variable, here or in a call.
 pub(super) fn is_theirs(ctx: &Ctx<'_>, change: &Change, name: &str) -> bool {
@@ -43,14 +41,9 @@ pub(crate) fn are_only_approvers(
     name: &str,
 ) -> bool {
     let state = ctx.state();
-    let next = LazyCell::new(|| {
-        let beside = beside::of(ctx.model, node);
-        state
-            .decisions()
-            .after(since)
-            .find(|it| it.element != node && !beside.contains(&it.element))
-    });
-    let has_got_it_back = |it: &Writer| next.is_some_and(|next| next.revision == it.vote);
+    let has_got_it_back = |it: &Writer| {
+        state.decisions().get(it.vote).is_some_and(|vote| has_got_back(ctx, (node, since), vote))
+    };
     let is_approved_by = |at| {
         let mut votes = state.decisions().before(at).take_while(|it| it.revision >= since);
         votes.find(|it| it.element == node).is_some_and(|it| !refuses(it))
@@ -73,6 +66,16 @@ pub(crate) fn are_only_approvers(
     changes.peek().is_some()
         && changes
             .all(|it| is_theirs(ctx, it, name) && !it.writer.as_ref().is_some_and(is_correction))
+}
+
+/// True for the next decision after a refusal, unless its node would have come anyway: behind an approval, or in another
+/// branch for the first time.
+fn has_got_back(ctx: &Ctx<'_>, (node, since): (ElementIndex, u64), vote: &Transition) -> bool {
+    let is_asked_again =
+        || ctx.state().decisions().before(vote.revision).any(|it| it.element == vote.element);
+    beside::is_next(ctx, (node, since), vote)
+        && can_approve(ctx.model.definition(), Point::Out(node), Some(vote.element))
+        && (!beside::of(ctx.model, node).contains(&vote.element) || is_asked_again())
 }
 
 /// The task whose vote has brought a change, or the call whose end has.

@@ -164,7 +164,9 @@ fn outlasts_submit(ctx: &Ctx<'_>, node: ElementIndex, refused_at: u64) -> bool {
         rests::changed(state, root, refused_at, 0).iter().any(|it| it.is_by_initiator);
     let leads = |from, to| can_reach(definition, [Point::Out(from)], None).contains(&Point::In(to));
     let was_asked_too = |it| state.decisions().at(it).any(|vote| vote.revision < refused_at);
-    let beside = beside::of(ctx.model, node);
+    let mut beside = beside::of(ctx.model, node);
+    beside.retain(|it| state.visits(*it) > 1);
+    beside.extend(beside::never_instead_of(ctx.model, node));
     let stands_in = |it: ElementIndex| {
         let is_new_approver = || {
             choices::is_approver(ctx, it)

@@ -205,6 +205,106 @@ fn whoever_has_got_a_request_back_can_make_it_a_new_one() {
     );
 }
 
+/// Plays the commands with `beside` at each place among the first ones, behind a parallel and an inclusive fork `f`.
+fn in_any_order(file: &str, beside: &str, (first, then): (&str, &str), wanted: &str) {
+    let first = Vec::from_iter(first.split("; "));
+    for gateway in ["and", "or"] {
+        for place in 0..=first.len() {
+            let mut driver = Driver::new(model(&file.replace("FORK", gateway)));
+            driver.may_stop = true;
+            let mut all = first.clone();
+            all.insert(place, beside);
+            all.extend(then.split_terminator("; "));
+            run(&mut driver, &format!("start by=ines $amount=100; {}", all.join("; ")));
+            let told = told(&driver);
+            assert!(told.contains(wanted), "{gateway}, {all:?}: {told}");
+        }
+    }
+}
+
+const OLGA: &str = "complete o user=olga";
+
+#[test]
+fn the_order_of_branches_makes_no_approval_of_a_draft_or_a_note() {
+    let fork = "start s -> f\nFORK f -> a, o\nuser o who=olga -> j";
+    in_any_order(
+        &format!(
+            "rule id=r kind=approval people=ines\n{fork}\nuser a who=ines -> m\nuser m who=max -> j\nFORK j -> pay\n{PAY}"
+        ),
+        OLGA,
+        ("complete a user=ines; complete m user=max", ""),
+        "RuleBroken",
+    );
+    in_any_order(
+        &format!(
+            "rule id=r kind=approval people=ann\n{fork}\nuser a who=ann -> j\nFORK j -> x
+            xor x -> n [= decisions.a = \"reject\"], pay default\nuser n assignee=ann -> b
+            user b who=bob -> pay\n{PAY}"
+        ),
+        OLGA,
+        ("complete a user=ann decision=reject", "complete n user=ann; complete b user=bob"),
+        "RuleBroken",
+    );
+}
+
+#[test]
+fn a_branch_without_a_further_approver_is_no_draft() {
+    let fork = "start s -> f\nand f -> i, o\nuser o who=olga -> j\nand j -> pay";
+    for (rule, task, wanted) in [
+        ("kind=not_initiator", "user i", "RuleBroken"),
+        ("kind=approval people=ines", "user i who=ines", "at pay."),
+    ] {
+        let mut driver =
+            Driver::new(model(&format!("rule id=r {rule}\n{fork}\n{task} -> j\n{PAY}")));
+        run(&mut driver, &format!("start by=ines; {OLGA}; complete i user=ines"));
+        assert!(told(&driver).contains(wanted), "{rule}: {}", told(&driver));
+    }
+}
+
+#[test]
+fn an_approver_who_comes_anyway_has_not_got_a_refused_request_back() {
+    let review = |other: &str, behind: &str| {
+        format!(
+            "start s -> g\nxor g -> f\nFORK f -> o, v\nuser o {other} -> j
+            user v who=ann +guarded=amount deadline=PT1H/pass -> j\nFORK j -> {behind}
+            xor y -> g [= decisions.v = \"reject\"], pay default\n{PAY}"
+        )
+    };
+    let reject = "complete v user=ann decision=reject";
+    in_any_order(
+        &review("who=olga", "c\nuser c who=cy +guarded=amount -> y"),
+        OLGA,
+        (reject, &format!("complete c user=cy $amount=900; {OLGA}; {HOUR}")),
+        "NoParticipant",
+    );
+    in_any_order(
+        &review("who=olga +guarded=amount", "y"),
+        OLGA,
+        (reject, &format!("{OLGA} $amount=40; {HOUR}")),
+        "at pay.",
+    );
+}
+
+#[test]
+fn an_approver_in_another_branch_stands_in_for_nobody() {
+    for (gateway, lines) in
+        [("and", "b, x\nxor x -> l [= risky], j default"), ("or", "b, l [= risky]")]
+    {
+        let file = format!(
+            "start s -> r\njob r -> f\n{gateway} f -> {lines}\nuser b who=bob -> j
+            user l who=lea +guarded=amount +onReject=initiator back.outOfParallel=true -> j\nor j -> pay\n{PAY}"
+        );
+        let mut driver = Driver::new(model(&file));
+        driver.may_stop = true;
+        run(
+            &mut driver,
+            "start by=ines $amount=100; complete-job r $risky=true; complete l user=lea decision=reject; \
+             complete s user=ines; complete-job r $risky=false; complete b user=bob",
+        );
+        assert!(told(&driver).contains(LEFT_OUT), "{gateway}: {}", told(&driver));
+    }
+}
+
 fn run(driver: &mut Driver, commands: &str) {
     for line in commands.split("; ") {
         let printed = script::carry_out(driver, &Vec::from_iter(line.split_whitespace())).unwrap();

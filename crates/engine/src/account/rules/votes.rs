@@ -3,7 +3,6 @@
 //! Only a decision that a person has made, and that still stands, is found here. A skip, the pass of a deadline
 //! and the move of an administrator leave none.
 
-use std::cell::LazyCell;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Text};
@@ -231,11 +230,11 @@ fn cast(
         && !task.is_some_and(|it| is_overruled(it, vote.task));
     let may_be_request = is_hers && !note.is_step && is_draft(ctx, vote.element, word);
     let follows_own_refusal = || {
-        let beside = LazyCell::new(|| beside::of(ctx.model, vote.element));
-        let mut earlier = state.decisions().before(vote.revision);
-        let is_own = |it: &Transition| it.operator == vote.operator;
-        let last = earlier.find(|it| is_own(it) || !beside.contains(&it.element));
-        last.is_some_and(|it| is_own(it) && it.element != vote.element && refuses(it))
+        let earlier = state.decisions().before(vote.revision);
+        let own = earlier
+            .take_while(|it| it.element != vote.element)
+            .find(|it| it.operator == vote.operator);
+        own.is_some_and(|it| refuses(it) && beside::is_next(ctx, (it.element, it.revision), vote))
     };
     let is_unclear = word.map_or_else(
         || !note.is_step && state.account().has_refusal() && follows_own_refusal(),
