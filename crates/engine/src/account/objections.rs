@@ -196,7 +196,7 @@ pub(super) fn refusals_in(ctx: &Ctx<'_>, child: Key, counts: Pick) -> Vec<Refuse
 }
 
 /// True if a person has returned the request since a revision, or if they or their stand-in have refused it, here
-/// or in a call.
+/// or in a call. Also true if such a call can't be read.
 pub(crate) fn has_objected(ctx: &Ctx<'_>, person: &str, since: u64) -> bool {
     let has_returned = |vote: &Transition| {
         let is_return =
@@ -205,8 +205,15 @@ pub(crate) fn has_objected(ctx: &Ctx<'_>, person: &str, since: u64) -> bool {
     };
     let own = refusals(ctx, |_, _| true).into_iter().filter(|it| it.revision > since);
     let (state, later) = (ctx.state(), calls(ctx));
-    let later = later.iter().filter(|it| it.at > since);
-    let mut all = own.chain(later.flat_map(|it| refusals_in(ctx, it.child, |_, _| true)));
+    let mut later = later.iter().filter(|it| it.at > since);
+    let mut all = own.chain(later.clone().flat_map(|it| refusals_in(ctx, it.child, |_, _| true)));
     state.decisions().iter().chain(state.dropped_decisions()).any(has_returned)
+        || later.any(|it| is_missing(ctx, it.child))
         || all.any(|it| it.people.iter().any(|it| it == person))
+}
+
+/// True if a called instance, or one below it, can't be read.
+fn is_missing(ctx: &Ctx<'_>, child: Key) -> bool {
+    let below = |there: &Ctx<'_>| calls(there).iter().any(|it| is_missing(there, it.child));
+    inside(ctx, child, below).unwrap_or(true)
 }

@@ -248,7 +248,7 @@ fn the_order_of_branches_makes_no_approval_of_a_draft_or_a_note() {
 }
 
 #[test]
-fn a_branch_without_a_further_approver_is_no_draft() {
+fn a_last_task_of_the_initiator_is_no_draft_once_another_branch_has_decided() {
     let fork = "start s -> f\nand f -> i, o\nuser o who=olga -> j\nand j -> pay";
     for (rule, task, wanted) in [
         ("kind=not_initiator", "user i", "RuleBroken"),
@@ -372,5 +372,18 @@ fn a_reject_at_a_node_that_a_migration_has_dropped_still_keeps_its_person_from_b
         driver.migrate(model(&format!("{first} -> {last}"))).unwrap();
         run(&mut driver, "complete d user=dan");
         assert_eq!(told(&driver), wanted);
+    }
+}
+
+#[test]
+fn nobody_is_skipped_behind_a_call_that_cannot_be_read() {
+    let caller = "start s -> a\nuser a who=ann -> c\nCALL\nflow c -> d\nuser d who=dan -> z
+        user z who=ann +dedupe=all -> y\nuser y who=yan -> e\nend e";
+    for (members, wanted) in [(2, "y"), (1, "z")] {
+        let mut family = Family::start(caller, IDLE);
+        family.caller("complete a user=ann");
+        family.members.truncate(members);
+        family.caller("complete d user=dan");
+        assert_eq!(family.state(), wanted);
     }
 }
