@@ -39,8 +39,8 @@ fn parted_by(
     found
 }
 
-/// The node of the first decision, for the question whether a node is the draft of the request. Others may decide beside a
-/// draft and its approver. A branch without a further approver is no draft.
+/// The node of the first decision, which tells whether a node is the draft of the request. Decisions beside both the node
+/// and a later approver do not count.
 pub(crate) fn first_decided(ctx: &Ctx<'_>, node: ElementIndex) -> Option<ElementIndex> {
     let (model, definition) = (ctx.model, ctx.model.definition());
     let beside = LazyCell::new(|| {

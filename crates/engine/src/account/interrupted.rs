@@ -447,8 +447,7 @@ fn is_routine(ctx: &Ctx<'_>, behind: Spot, task: ElementIndex, is_against_refusa
 /// True if a node guards a value that has changed, and nobody who has approved at these visits does.
 pub(super) fn misses_change(ctx: &Ctx<'_>, node: ElementIndex, since: &[&Visit]) -> bool {
     let approvers = Vec::from_iter(since.iter().filter(|it| has_approved(ctx, it)));
-    let votes =
-        ctx.state().decisions().iter().filter(|it| it.element == node).map(|it| it.revision);
+    let votes = ctx.state().decisions().at(node).map(|it| it.revision);
     let calls =
         objections::calls(ctx).into_iter().filter(|it| it.call == node).map(|it| it.began_at);
     let said = votes.max().or(calls.min());

@@ -124,7 +124,7 @@ fn has_lost_say(state: &Instance, node: ElementIndex, since: u64) -> bool {
 }
 
 fn last_decision(state: &Instance, node: ElementIndex) -> Option<&Transition> {
-    state.decisions().iter().rfind(|it| it.element == node)
+    state.decisions().at(node).next_back()
 }
 
 fn is_open(state: &Instance, visit: &Visit) -> bool {

@@ -31,12 +31,6 @@ impl Decisions {
         newest
     }
 
-    /// The oldest.
-    #[must_use]
-    pub fn first(&self) -> Option<&Transition> {
-        self.iter().next()
-    }
-
     /// The newest.
     #[must_use]
     pub fn last(&self) -> Option<&Transition> {

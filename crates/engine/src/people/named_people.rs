@@ -484,7 +484,7 @@ fn lacks_members(desk: &Desk<'_, '_>, belonging: Belonging, group: &str) -> Opti
             return Some(Gap::unknown_department(group));
         }
         // The directory does not remember the groups of people who were removed.
-        let had_somebody = desk.ctx.state().decisions().iter().any(|it| it.element == desk.element);
+        let had_somebody = desk.ctx.state().decisions().at(desk.element).next().is_some();
         let kind = if (had_somebody && !desk.directory.removed.is_empty())
             || desk.directory.people.is_empty()
         {

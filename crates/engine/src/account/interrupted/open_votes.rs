@@ -88,7 +88,7 @@ fn follow(
             if since > 0 {
                 people.clear();
             }
-            let own = state.decisions().iter().filter(|it| it.element == node);
+            let own = state.decisions().at(node);
             for vote in own.filter(|it| since < it.revision && it.revision <= until) {
                 let is_cut_off = vote.undone.as_ref().is_none_or(|it| {
                     matches!(it.operation, UndoneBy::Cancelled | UndoneBy::Ended(_))
