@@ -387,3 +387,18 @@ fn nobody_is_skipped_behind_a_call_that_cannot_be_read() {
         assert_eq!(family.state(), wanted);
     }
 }
+
+#[test]
+fn nor_behind_one_that_a_return_has_undone() {
+    let caller = "start s -> a\nuser a who=ann -> d\nuser d who=dan -> x
+        xor x -> c [= checks], z default\nCALL\nflow c -> r\nuser r who=rita -> z
+        user z who=ann +dedupe=all -> y\nuser y who=yan -> e\nend e";
+    for (members, wanted) in [(2, "y"), (1, "z")] {
+        let mut family = Family::start(caller, IDLE);
+        family.caller("complete a user=ann; complete d user=dan $checks=true");
+        family.caller("return r user=rita to=d");
+        family.members.truncate(members);
+        family.caller("complete d user=dan $checks=false");
+        assert_eq!(family.state(), wanted);
+    }
+}
