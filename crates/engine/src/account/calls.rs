@@ -139,7 +139,7 @@ pub(super) fn is_named_below(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> b
 }
 
 /// True if `guarded` names a variable or what is made of it, here or in a called process.
-pub(super) fn is_guarded_by_name(ctx: &Ctx<'_>, name: &str) -> bool {
+pub(crate) fn is_guarded_by_name(ctx: &Ctx<'_>, name: &str) -> bool {
     is_so_anywhere(ctx, ctx.model, name, |model, name| {
         model.made_of(name).iter().any(|it| model.guarded().contains(it))
     })

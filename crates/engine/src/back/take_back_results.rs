@@ -4,6 +4,7 @@
 mod counts;
 mod rewind;
 mod spared;
+mod sums;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -58,7 +59,7 @@ pub(super) fn of<'v>(
     })
 }
 
-/// The same when a person goes back to a node. Then results stay, but for the flags, the counts of approvals,
+/// The same when a person goes back to a node. Then results stay, but for the flags, the sums, the counts of approvals,
 /// what would spare that node, and what was set for a later stage. A loop goes back as a whole.
 pub(super) fn flags<'v>(
     ctx: &'v Ctx<'_>,
@@ -71,7 +72,8 @@ pub(super) fn flags<'v>(
     values.extend(before_flags(ctx, &undone, to));
     values.extend(before_reuse(ctx, &undone));
     values.extend(counts::without(ctx, &undone));
-    let mut rewound = rewind::of(ctx, &undone, kind == BackKind::Retract);
+    let mut rewound = sums::of(ctx, &undone);
+    rewound.extend(rewind::of(ctx, &undone, kind == BackKind::Retract));
     rewound.extend(rewind::grants(ctx, &undone, to));
     values.extend(rewound.clone());
     given_back_with(ctx, values, |name, _| rewound.keys().any(|it| &*it.1 == name))
@@ -82,12 +84,12 @@ pub(super) fn refused_grants(ctx: &Ctx<'_>, undone: &[&Visit], node: ElementInde
     given_back_with(ctx, rewind::grants(ctx, undone, node), |_, _| true)
 }
 
-/// The move of an administrator keeps all but what was set for a later stage.
-pub(super) fn of_later_stages<'v>(
-    ctx: &'v Ctx<'_>,
-    undone: impl Iterator<Item = &'v Visit>,
-) -> GivenBack {
-    given_back(ctx, before_reuse(ctx, &Vec::from_iter(undone)))
+/// The move of an administrator keeps all but the sums, and what was set for a later stage.
+pub(super) fn of_move<'v>(ctx: &'v Ctx<'_>, undone: impl Iterator<Item = &'v Visit>) -> GivenBack {
+    let undone = Vec::from_iter(undone);
+    let (mut values, sums) = (before_reuse(ctx, &undone), sums::of(ctx, &undone));
+    values.extend(sums.clone());
+    given_back_with(ctx, values, |name, _| sums.keys().any(|it| &*it.1 == name))
 }
 
 /// The same when the flow is to go straight back from a visit. The way behind it stays, so only what the visit

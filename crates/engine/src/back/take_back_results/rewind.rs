@@ -1,15 +1,12 @@
 //! A retract, or a return to an earlier level of a chain, begins no new round: the loop goes back with it. Its index,
 //! item and total belong together, so either all go back or none. What an undone approval has granted goes back too.
 
-use std::sync::Arc;
-
 use bpmn::ElementIndex;
-use expr::Value;
 
 use super::{Earlier, before, before_writes, has_written};
 use crate::account::{Point, calls, can_approve, levels, rests};
 use crate::ctx::Ctx;
-use crate::instance::{DECISION, Visit, is_digest};
+use crate::instance::{Visit, is_digest};
 
 /// The values from before these visits, if a person goes back.
 pub(super) fn of(ctx: &Ctx<'_>, undone: &[&Visit], is_retract: bool) -> Earlier {
@@ -53,7 +50,7 @@ pub(super) fn counts_rounds(ctx: &Ctx<'_>, undone: &[&Visit], name: &str) -> boo
 }
 
 /// What scripts have granted behind a yes that a line has read. After another answer the new
-/// way may pass them by, and would go on with the grant of an undone approval. A count is no grant.
+/// way may pass them by, and would go on with the grant of an undone approval. A count or sum is no grant.
 pub(super) fn grants(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier {
     let is_grant = |step: &&Visit| {
         let before = || undone.iter().filter(|it| it.gave < step.gave);
@@ -68,30 +65,8 @@ pub(super) fn grants(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earl
         return Earlier::new();
     }
     let mut values = before(ctx, undone);
-    values.retain(|(_, name), _| granted.contains(name));
-    // A total belongs with the index of its loop, with what it has added, and with the work that it records.
-    let steps = || undone.iter().copied().filter(is_grant).map(|it| it.gave);
-    let (since, until) = (steps().min().unwrap_or(0), steps().max().unwrap_or(0));
-    let is_on_the_way = |at| undone.iter().any(|it| it.element == at && it.gave <= until);
-    let fits = |name: &Arc<str>| {
-        if ctx.model.grows(name) {
-            return is_sum(ctx, name, &values);
-        }
-        &**name == DECISION
-            || values.keys().any(|it| it.1 == *name)
-            || !ctx.model.choosing_by(name).into_iter().any(is_on_the_way)
-    };
-    let has_only_sums = undone.iter().all(|it| it.left == 0 || !calls::sends(ctx, it.element))
-        && ctx.state().changed_since(since).all(fits);
-    values.retain(|(_, name), _| has_only_sums || !ctx.model.grows(name));
+    values.retain(|(_, name), _| granted.contains(name) && !ctx.model.grows(name));
     values
-}
-
-/// True for a number among these values that grows by another variable, as `amount + extra` does.
-fn is_sum(ctx: &Ctx<'_>, name: &Arc<str>, values: &Earlier) -> bool {
-    let mut read = ctx.model.building_on(name).into_iter().flat_map(|it| ctx.model.read_by(it.1));
-    values.iter().any(|(it, before)| it.1 == *name && matches!(before, Some(Value::Number(_))))
-        && read.any(|it| it != name)
 }
 
 /// The values that chose the first of some levels, also if a worker has chosen the next. A round that has paid stays.

@@ -1,0 +1,102 @@
+//! A step that adds to an amount does so once, however often people send the request back.
+
+use crate::derived_values::IDLE;
+use crate::guarded_results::{script, value};
+use crate::one_account::Family;
+
+const GUARD: &str = "user b who=ann,bob +veto=bob +guarded=amount +onReject=initiator -> pay
+    job pay pays=true -> e\nend e";
+const AGAIN: &str = "complete b user=bob decision=reject; complete s user=ines";
+
+/// The steps begin at `k`, and lead to the guard `b`.
+fn started(steps: &str, variables: &str) -> Family {
+    let fee = format!("start s -> k\n{}\nend e", script("k", "amount", "amount + 10", "e"));
+    let mut family =
+        Family::of(&format!("start s -> a\nuser a who=max -> k\n{steps}\n{GUARD}"), &fee);
+    family.caller(&format!("start by=ines $amount=100 {variables}; complete a user=max"));
+    family
+}
+
+#[test]
+fn a_fee_is_added_once_whoever_goes_back() {
+    let runs = format!(
+        "sub k -> b {{\n<multiInstanceLoopCharacteristics isSequential='true'><extensionElements><zeebe:loopCharacteristics \
+        inputCollection='= fees' inputElement='fee'/></extensionElements></multiInstanceLoopCharacteristics>
+        start ks -> t\n{}\nend ke\n}}",
+        script("t", "amount", "amount + fee", "ke")
+    );
+    for steps in [
+        script("k", "amount", "amount + 10", "b"),
+        script("k", "amount", "amount * 11 / 10", "b"),
+        format!("xor k -> t [= amount > 5], b default\n{}", script("t", "amount", "amount + extra", "b")),
+        [script("k", "amount", "amount + 4", "t"), script("t", "amount", "amount + 6", "b")].join("\n"),
+        "<callActivity id='k'><extensionElements><zeebe:calledElement processId='child'/></extensionElements></callActivity>
+        flow k -> b".into(),
+        runs,
+    ] {
+        for back in [AGAIN, "return b user=bob to=a", "reroute to=a user=root groups=admin reason=r"] {
+            let mut family = started(&steps, "$extra=10 $fees=[4,6]");
+            family.caller(back);
+            assert_eq!(value(&family, "amount"), "100", "{steps}\n{back}");
+            family.caller("complete a user=max; complete b user=bob");
+            assert_eq!([family.state(), value(&family, "amount")], ["pay", "110"], "{steps}\n{back}");
+        }
+    }
+}
+
+#[test]
+fn a_fee_before_the_first_task_makes_no_new_request() {
+    let steps =
+        [script("n", "rounds", "rounds + 1", "k"), script("k", "amount", "amount + 10", "b")];
+    let mut family = Family::of(&format!("start s -> n\n{}\n{GUARD}", steps.join("\n")), IDLE);
+    family.caller(&format!("start by=ines $amount=100 $rounds=0; {AGAIN}; complete b user=ann"));
+    assert_eq!(
+        [family.state(), value(&family, "amount"), value(&family, "rounds")],
+        ["b", "110", "2"]
+    );
+}
+
+#[test]
+fn an_amount_is_converted_once_but_a_record_of_work_stays() {
+    let steps =
+        [script("t", "amount", "amount * rate", "u"), script("u", "spent", "spent + 5", "b")];
+    let mut family = started(&format!("job k -> t\n{}", steps.join("\n")), "$spent=0");
+    family.caller(&format!(
+        "complete-job k $rate=2; {AGAIN}; complete a user=max; complete-job k $rate=3"
+    ));
+    assert_eq!(["amount", "spent"].map(|it| value(&family, it)), ["300", "10"]);
+}
+
+#[test]
+fn a_sum_stays_if_the_new_walk_would_not_make_it_again() {
+    let by_flag = format!(
+        "xor k -> b [= has_fee], t default\n{}\n{}",
+        script("t", "amount", "amount + 10", "u"),
+        script("u", "has_fee", "true", "b")
+    );
+    let by_index = format!(
+        "xor k -> n [= i < 1], b default\n{}\n{}",
+        script("n", "i", "i + 1", "t"),
+        script("t", "amount", "amount + fees[i]", "k")
+    );
+    let late_fee = format!(
+        "user k who=kim -> b\nboundary late on=k duration=PT1H -> t\n{}",
+        script("t", "amount", "amount + 10", "b")
+    );
+    for steps in [by_flag, by_index, late_fee] {
+        let mut family = started(&steps, "$has_fee=false $i=0 $fees=[10]");
+        family.caller(&format!("wait 3600000; {AGAIN}"));
+        assert_eq!(value(&family, "amount"), "110", "{steps}");
+    }
+}
+
+#[test]
+fn a_discount_for_a_reject_stays() {
+    let steps = format!(
+        "user k who=kim -> x\nxor x -> t [= decision = \"reject\"], b default\n{}",
+        script("t", "amount", "amount - 10", "k")
+    );
+    let mut family = started(&steps, "");
+    family.caller(&format!("complete k user=kim decision=reject; complete k user=kim; {AGAIN}"));
+    assert_eq!(value(&family, "amount"), "90");
+}
