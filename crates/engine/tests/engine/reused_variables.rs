@@ -161,3 +161,18 @@ fn a_kept_branch_gets_the_new_limit_of_its_stage() {
         }
     }
 }
+
+#[test]
+fn a_status_that_only_the_file_sets_is_no_part_of_the_request() {
+    let status = |id, text: &str, next| crate::guarded_results::script(id, "status", text, next);
+    let text = format!(
+        "start s -> k\n{}\nuser a who=ann +guarded=* -> l\n{}\nuser b who=bob -> pay\njob pay pays=true -> e\nend e",
+        status("k", "\"open\"", "a"),
+        status("l", "\"approved\"", "b")
+    );
+    for (change, wanted) in [("", "pay"), ("$status=urgent", "a")] {
+        let mut family = Family::start(&text, crate::derived_values::IDLE);
+        family.caller(&format!("complete a user=ann; complete b user=bob {change}"));
+        assert_eq!(family.state(), wanted);
+    }
+}

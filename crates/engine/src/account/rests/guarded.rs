@@ -3,13 +3,16 @@
 use std::collections::BTreeSet;
 
 use bpmn::{Approval, ElementIndex, Mapping};
+use expr::Value;
 
 use super::offered::offered_by_callers;
 use super::{is_field_of_draft, is_field_of_start, is_submitted};
 use crate::account::words::EVERY;
 use crate::account::{Point, by_people, called, calls, can_approve, can_reach, choices, locals};
 use crate::back::rules_of;
+use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::computed;
 use crate::data::evaluate::DECISIONS;
 use crate::instance::{Change, DECISION, Holder, Instance, Visit};
 use crate::key::Key;
@@ -91,8 +94,26 @@ fn is_of_start(ctx: &Ctx<'_>, name: &str) -> bool {
         changes.filter(|it| is_local || it.holder == Holder::Region(Instance::ROOT_REGION));
     let mut writes =
         changes.filter_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?))).peekable();
-    writes.peek().is_none_or(|(_, (_, then))| then.is_some())
-        || writes.any(|it| is_submitted(ctx, it.0, name))
+    let is_given =
+        |(_, (_, then)): &(_, &(_, Option<Value>))| then.is_some() && !is_status(ctx, name);
+    writes.peek().is_none_or(is_given) || writes.any(|it| is_submitted(ctx, it.0, name))
+}
+
+/// True if a variable has only ever had constants that steps of the file give it. The account does not tell a first value
+/// of the start from one that a step has set before the first task.
+fn is_status(ctx: &Ctx<'_>, name: &str) -> bool {
+    let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
+    let makers =
+        choices::all(ctx).filter(|it| model::results(ctx.element(*it)).any(|it| it == name));
+    let constants = Vec::from_iter(makers.filter_map(|it| {
+        let anew =
+            computed::anew(ctx, root, it, &Variables::new()).filter(|it| it.read.is_empty())?;
+        anew.gives.ok()?.remove(name)
+    }));
+    let earlier =
+        state.account().changes_since(0).flat_map(|it| &it.before).filter(|it| &*it.0 == name);
+    let mut values = earlier.map(|it| it.1.as_ref()).chain([state.variable(root, name)]).flatten();
+    values.all(|it| constants.contains(it))
 }
 
 /// True if a variable had a value when a node opened or was decided, and a person has entered one at any time, as a
