@@ -1,6 +1,6 @@
 //! Checks whether a person or a worker has worked on what followed a decision.
 
-use bpmn::{Element, ElementKind, ServiceTask, Throw};
+use bpmn::{Element, ElementKind, ServiceTask, Throw, Trigger};
 
 use super::target::Spot;
 use super::{
@@ -141,6 +141,9 @@ fn passed(element: &Element, held_inner: bool) -> Option<&'static str> {
             Some("a job was completed")
         }
         ElementKind::CallActivity(_) if !held_inner => Some("a called instance has finished"),
+        ElementKind::CatchEvent(catch) if matches!(catch.triggers[..], [Trigger::Link { .. }]) => {
+            None
+        }
         ElementKind::CatchEvent(_)
         | ElementKind::BoundaryEvent { .. }
         | ElementKind::ReceiveTask { .. } => Some("something that was waited for has happened"),
