@@ -25,7 +25,7 @@ use super::{
 };
 use crate::REJECT;
 use crate::approval::lost_refusals::objectors_at;
-use crate::back::{Spot, return_to_caller, rules_of};
+use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::element::event_sub_process;
 use crate::event::{DebtKind, Done};
@@ -226,7 +226,7 @@ fn unanswered(ctx: &Ctx<'_>, it: &Interrupted<'_>, is_paid: bool) -> Vec<Element
             || (reject_counts
                 && (!objections::unanswered_at(ctx, *node).is_empty()
                     || objections::refusers(ctx, it.branch, *node).is_some()
-                    || has_refused_before(ctx, *node)))
+                    || objections::has_sent_back(ctx, *node)))
             || state.lost_say_at(*node).is_some_and(|(visit, at)| {
                 is_meanwhile(at) && last.is_none_or(|last| last.number < visit) && counts
             })
@@ -253,28 +253,6 @@ fn has_final_rejects(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
             && !is_clerks(it)
     };
     is_such(ctx.element(node)) || calls::has_below(ctx, ctx.model, node, is_such)
-}
-
-/// True if a reject in an earlier instance of a call has sent the same request back, and its node has not approved since.
-fn has_refused_before(ctx: &Ctx<'_>, call: ElementIndex) -> bool {
-    let mut refused = BTreeSet::new();
-    for it in objections::calls(ctx).iter().filter(|it| it.call == call) {
-        called::inside(ctx, it.child, |there| {
-            let (state, id) = (there.state(), |node| there.element(node).id.clone());
-            for (_, visit) in
-                state.visits_that_stand().iter().filter(|it| has_approved(there, it.1))
-            {
-                refused.remove(&id(visit.element));
-            }
-            if return_to_caller::has_returned(state)
-                && objections::is_same_request(ctx, Instance::ROOT_BRANCH, call, it.began_at)
-            {
-                refused
-                    .extend(state.account().objections(|it| it.is_refusal).map(|it| id(it.node)));
-            }
-        });
-    }
-    !refused.is_empty() && ctx.state().account().objections(|it| it.node == call).next().is_some()
 }
 
 /// True for a refused task or a rejected call.
@@ -471,30 +449,48 @@ fn is_clerks(task: &Element) -> bool {
 
 /// True if a refusal at a node is undone and unanswered, and nobody could have overruled it.
 fn has_lost_final_refusal(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
-    rules_of(ctx, node).on_reject != OnReject::Line
-        && weight::of(ctx, node, REJECT) == Weight::Ends
-        && (!objections::unanswered_at(ctx, node).is_empty() || !objectors_at(ctx, node).is_empty())
+    objections::has_sent_back(ctx, node)
+        || (rules_of(ctx, node).on_reject != OnReject::Line
+            && weight::of(ctx, node, REJECT) == Weight::Ends
+            && (!objections::unanswered_at(ctx, node).is_empty()
+                || !objectors_at(ctx, node).is_empty()))
 }
 
-/// True if an instance that a visit has called, or one below it, has come to its end without such a node.
-fn has_ended_without(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> bool {
+/// How a called instance has come to its end without such a node.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Lack {
+    Answer,
+    /// Before a payment, an approver who follows anyway does not make up for this.
+    Overruling,
+}
+
+/// What an instance that a visit has called lacks, or one below it.
+fn lack_in_call(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> Option<Lack> {
     let read = |there: &Ctx<'_>| {
         let state = there.state();
         let way = way::current(there.model.definition(), state, None);
-        let lacks_answer = |it: &Interrupted<'_>| !unanswered(there, it, is_paid).is_empty();
-        let is_left = |spot: &Spot| {
+        let lack = |node| match is_paid && has_lost_final_refusal(there, node) {
+            true => Lack::Overruling,
+            false => Lack::Answer,
+        };
+        let lack_at =
+            |it: &Interrupted<'_>| unanswered(there, it, is_paid).into_iter().map(lack).max();
+        let left = |spot: &Spot| {
             let visit = spot.visit(state);
             let source = there.element(visit.element);
             let terminates =
                 source.parent.is_none() && throws_of(source).contains(&Throw::Terminate);
-            let is_unapproved = |at| unapproved_since(there, (*spot, at), &way, false).is_some();
-            ended(there, *spot).is_some_and(|it| lacks_answer(&it) && is_unapproved(it.at))
-                || (terminates && lacks_answer(&WHOLE))
-                || (has_ended_without(there, visit, is_paid) && is_unapproved(visit.gave))
+            let stays = |at, it: &Lack| {
+                unapproved_since(there, (*spot, at), &way, *it == Lack::Overruling).is_some()
+            };
+            let by_event =
+                ended(there, *spot).and_then(|it| lack_at(&it).filter(|own| stays(it.at, own)));
+            let below = lack_in_call(there, visit, is_paid).filter(|it| stays(visit.gave, it));
+            by_event.max(below).max(terminates.then(|| lack_at(&WHOLE)).flatten())
         };
-        !called::is_rejected(there) && way.iter().any(is_left)
+        way.iter().filter_map(left).max().filter(|_| !called::is_rejected(there))
     };
-    visit.called.last().is_some_and(|it| called::inside(ctx, *it, read) == Some(true))
+    called::inside(ctx, *visit.called.last()?, read)?
 }
 
 /// The debts for such nodes, once the flow has come to what their approval is for. The end of a call counts like
@@ -504,11 +500,12 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let element = Some(visit.element);
     let call = Interrupted { element, branch: spot.branch, region: None, at: visit.gave, ..WHOLE };
     // Few calls end early, and the way behind each of many runs is long. A payment would ask for the most.
-    let found = ended(ctx, spot).or_else(|| has_ended_without(ctx, visit, true).then_some(call));
+    let found = ended(ctx, spot).or_else(|| lack_in_call(ctx, visit, true).map(|_| call));
     let Some(found) = found else { return Vec::new() };
     let unapproved =
         |is_against_refusal| unapproved_since(ctx, (spot, found.at), way, is_against_refusal);
-    let may_be_owed = state.account().may_have_refusal() || state.account().has_changes();
+    let account = state.account();
+    let may_be_owed = account.may_have_refusal() || account.has_changes() || account.cut_at() > 0;
     let refused = || unapproved(true).filter(|_| may_be_owed);
     let Some((since, is_approved)) =
         unapproved(false).map(|it| (it, false)).or_else(|| Some((refused()?, true)))
@@ -518,7 +515,8 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let elements = || since.iter().map(|it| it.element);
     let is_paid = elements().any(|it| calls::leads_to_payment(ctx, it));
     let mut nodes = unanswered(ctx, &found, is_paid);
-    if nodes.is_empty() && has_ended_without(ctx, visit, is_paid) {
+    let lack = lack_in_call(ctx, visit, is_paid);
+    if nodes.is_empty() && lack.is_some() {
         nodes.push(visit.element);
     }
     // A reject in an unfinished vote was not final, so any approver may decide instead.
@@ -527,6 +525,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let is_appealed = |node| cut_appeals::is_at(ctx, &found, node);
     let is_refused = |node| {
         has_lost_final_refusal(ctx, node)
+            || (node == visit.element && lack == Some(Lack::Overruling))
             || is_appealed(node)
             || objections::is_being_reworked(ctx, node, found.at)
             || (open_votes::has_objection(ctx, node, found.at, true) && !has_approver())

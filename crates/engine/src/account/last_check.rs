@@ -311,7 +311,7 @@ fn ways_out(ctx: &Ctx<'_>, debt: &Entry) -> String {
                 "resolve this incident with the new result, or skip it"
             }
             DebtKind::Value if debt.retry.is_none() => "then resolve this incident, or skip it",
-            DebtKind::Decision if debt.id == calls::OF_CALLERS => {
+            DebtKind::Decision if debt.id == calls::OF_CALLERS && debt.retry.is_none() => {
                 "resolve this incident when that is done, or skip it"
             }
             _ => "reroute the instance, or skip this incident",

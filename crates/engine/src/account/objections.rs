@@ -10,14 +10,16 @@ use bpmn::{ElementIndex, Mode, OnReject};
 
 pub(crate) use self::same_request::{
     before_line_back, came_with_reject, could_answer, has_same_values, is_bookkeeping,
-    is_same_item, is_same_request, is_unchanged, outlasts_initiator, refusers, refusers_in,
+    is_same_item, is_same_request, is_unchanged, mean_the_same, outlasts_initiator, refusers,
+    refusers_in,
 };
 pub(crate) use self::turns::has_turns;
 use super::called::inside;
+use super::interrupted::has_approved;
 use super::{Point, can_reach};
 use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_going_back, is_retracted, objects, refuses};
-use crate::back::rules_of;
+use crate::back::{return_to_caller, rules_of};
 use crate::ctx::Ctx;
 use crate::event::{BackKind, UndoneBy};
 use crate::instance::{Doer, Instance, Transition, Undoer, Visit};
@@ -155,6 +157,34 @@ pub(super) fn calls(ctx: &Ctx<'_>) -> Vec<Called> {
         }
     }
     found
+}
+
+/// True if a reject in an earlier instance of a call has sent the same request back, and its node has not approved since.
+pub(super) fn has_sent_back(ctx: &Ctx<'_>, call: ElementIndex) -> bool {
+    let mut own = ctx.state().account().objections(|it| it.node == call);
+    own.next().is_some() && has_returning_reject(ctx, call)
+}
+
+fn has_returning_reject(ctx: &Ctx<'_>, call: ElementIndex) -> bool {
+    let mut refused = BTreeSet::new();
+    for it in calls(ctx).iter().filter(|it| it.call == call) {
+        inside(ctx, it.child, |there| {
+            let (state, id) = (there.state(), |node| there.element(node).id.clone());
+            for (_, visit) in
+                state.visits_that_stand().iter().filter(|it| has_approved(there, it.1))
+            {
+                refused.remove(&id(visit.element));
+            }
+            if return_to_caller::has_returned(state)
+                && is_same_request(ctx, Instance::ROOT_BRANCH, call, it.began_at)
+            {
+                let own = state.account().objections(|it| it.is_refusal).map(|it| it.node);
+                let below = state.account().calls().filter(|it| has_returning_reject(there, *it));
+                refused.extend(own.chain(below).map(id));
+            }
+        });
+    }
+    !refused.is_empty()
 }
 
 /// A refusal that nobody has retracted.

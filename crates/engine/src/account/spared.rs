@@ -2,6 +2,7 @@
 //! somebody else's decision lead another way. A flag or a count that is left from their round is no answer to them.
 
 mod leftovers;
+mod refused_request;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,12 +10,12 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, OnReject};
 use expr::Value;
 
+use self::refused_request::{is_new_request, is_passed_by};
 use super::combined::appeals::guard_as_much;
-use super::paid_before::rounds::is_key_of_payment;
 use super::recount::Retry;
 use super::{
-    Entry, Point, called, calls, choices, dropped, has_effect, interrupted, objections, rests,
-    waivers, way,
+    Entry, Point, called, calls, choices, dropped, has_effect, interrupted, objections, waivers,
+    way,
 };
 use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_retracted, refuses};
@@ -25,7 +26,7 @@ use crate::data::evaluate::{self, DECISIONS};
 use crate::element;
 use crate::event::{Automatic, DebtKind};
 use crate::instance::{Instance, Objection, Transition, Visit};
-use crate::key::LocalId;
+use crate::key::{Key, LocalId};
 
 /// What people have last said at a node, if that is no approval.
 #[derive(Clone, Copy)]
@@ -35,13 +36,15 @@ struct LastWord {
     at: u64,
     /// Its visit, if that stands here.
     spot: Option<Spot>,
+    /// The earlier instance of this call in which it was said.
+    earlier: Option<Key>,
     /// False if they have returned the request, or said nothing. Then whatever people change may lead another way.
     is_refusal: bool,
 }
 
 impl From<Objection> for LastWord {
     fn from(Objection { node, at, is_refusal }: Objection) -> Self {
-        Self { node, at, spot: None, is_refusal }
+        Self { node, at, spot: None, earlier: None, is_refusal }
     }
 }
 
@@ -90,7 +93,8 @@ fn last_words(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<LastWord> {
         };
         let standing = spots(state).filter(counts).map(|spot| {
             let visit = spot.visit(state);
-            LastWord { node: visit.element, at: visit.gave, spot: Some(spot), is_refusal: true }
+            let no = Objection { node: visit.element, at: visit.gave, is_refusal: true };
+            LastWord { spot: Some(spot), ..no.into() }
         });
         found.splice(..0, standing);
     }
@@ -110,7 +114,7 @@ fn of_earlier_calls(ctx: &Ctx<'_>) -> Vec<LastWord> {
             let here = |node| earlier_call::same_node(there, node, ctx);
             found.extend(objections_of(there).filter_map(|it| {
                 let node = here(it.node).filter(|it| known.insert(*it))?;
-                Some(LastWord { node, at: 0, ..it.into() })
+                Some(LastWord { node, at: 0, earlier: Some(earlier), ..it.into() })
             }));
             let votes = there.state().decisions().iter().filter(|it| !is_retracted(it));
             known.extend(votes.filter_map(|it| here(it.element)));
@@ -120,11 +124,16 @@ fn of_earlier_calls(ctx: &Ctx<'_>) -> Vec<LastWord> {
 }
 
 /// One for each node. Clerks count only if they refuse, and with `onReject="line"`, a reject is only a word for the lines.
+/// A reject that has sent the request back out of a call is the refusal of that call.
 fn objections_of(ctx: &Ctx<'_>) -> impl Iterator<Item = Objection> {
-    ctx.state().account().objections(|it| match it.is_refusal {
+    let all = ctx.state().account().objections(|it| match it.is_refusal {
         true => rules_of(ctx, it.node).on_reject != OnReject::Line,
         false if choices::is_asking(ctx.element(it.node)) => choices::is_approver(ctx, it.node),
         false => choices::asks_people(ctx, it.node),
+    });
+    all.map(|it| Objection {
+        is_refusal: it.is_refusal || objections::has_sent_back(ctx, it.node),
+        ..it
     })
 }
 
@@ -152,7 +161,6 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
         let is_empty =
             again.done.iter().flat_map(|it| &it.automatic).any(dropped::is_rule_of_people)
                 && word.is_refusal
-                && word.at > 0
                 && !is_new_request(ctx, word, Instance::ROOT_BRANCH);
         return (is_empty && has_gone_on(ctx, word, again, &visits))
             .then(|| "nobody was asked there when the same request came back".to_owned());
@@ -166,7 +174,7 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
             && has_gone_on(ctx, word, visit, &visits)
     });
     let mut rounds = BTreeMap::new();
-    let names = choices.into_iter().find_map(|spot| {
+    choices.into_iter().find_map(|spot| {
         // What people have changed may lead past a refusal, as long as any new approver decides.
         let mild = LastWord { is_refusal: false, ..word };
         let word = if visits.iter().any(|it| stands_in(ctx, mild, spot.visit(state), it)) {
@@ -177,9 +185,14 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
         let rounds = rounds
             .entry((spot.branch, word.is_refusal))
             .or_insert_with(|| leftovers::without(ctx, word, spot.branch, &visits));
-        rounds.iter().find_map(|then| turned_by(ctx, word.node, *spot, then))
-    })?;
-    Some(format!("only the value of {} has left it out since", names.join(", ")))
+        match rounds.iter().find_map(|then| turned_by(ctx, word.node, *spot, then)) {
+            Some(names) => {
+                Some(format!("only the value of {} has left it out since", names.join(", ")))
+            }
+            None => is_passed_by(ctx, word, *spot)
+                .then(|| "the same request has gone past it since".to_owned()),
+        }
+    })
 }
 
 /// True if the flow has come from a choice to a payment, or else to the first work or end behind the node, and no
@@ -221,14 +234,6 @@ fn stands_in(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, other: &Visit) -> bo
             && (!word.is_refusal
                 || way::can_approve(definition, from, Some(at))
                 || guard_as_much(ctx, &[at], word.node)))
-}
-
-/// True if a payment is for another item, or something has changed that could answer a refusal.
-fn is_new_request(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> bool {
-    !objections::has_same_values(ctx, branch, word.node, word.at)
-        || rests::changed(ctx.state(), branch, word.at, 0)
-            .iter()
-            .any(|it| is_key_of_payment(ctx, &it.name))
 }
 
 /// Those of the old values that a choice or skip has read, if it would have led to a node with them.

@@ -7,10 +7,10 @@
 
 use std::sync::Arc;
 
-use bpmn::{Approval, ElementIndex, Mode, OnReject, Resubmit};
+use bpmn::{Approval, Element, ElementIndex, ElementKind, Mode, OnReject, Resubmit};
 
 use super::{earlier_call, lost_refusals, vote};
-use crate::account::{self, Point, called, objections, rests};
+use crate::account::{self, Point, called, calls, objections, rests};
 use crate::ctx::Ctx;
 use crate::event::{ItemUnit, ItemsAdded, NewItem, TaskData, VotePart};
 use crate::instance::{AddedApprover, Instance, ItemState, Task, WorkItem};
@@ -165,7 +165,7 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 }
 
 /// True if a return from a node or from behind it has promised that since a revision, although the way was then walked
-/// again. A return out of a branch leaves no plan, so only the file tells what it was to do, as for a reject.
+/// again. A return out of a branch or call leaves no plan, so only the file tells what it was to do, as for a reject.
 pub(super) fn was_to_come_straight_back(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -174,13 +174,19 @@ pub(super) fn was_to_come_straight_back(
 ) -> bool {
     let state = ctx.state();
     let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
-    let promises = |from| crate::back::rules_of(ctx, from).back.resubmit == Resubmit::StraightBack;
+    let promises = |it: &Element| matches!(&it.kind, ElementKind::UserTask(task) if task.rules().back.resubmit == Resubmit::StraightBack);
     way.filter(|it| it.gave >= since).any(|target| {
+        let came_back = state.account().came_back_at(target);
+        let is_by_call = || {
+            let mut left = state.account().objections(|it| Some(it.at) == came_back);
+            left.any(|it| calls::has_below(ctx, ctx.model, it.node, promises))
+        };
         ctx.model.around(node).any(|it| match &target.straight_back {
             Some(plan) => plan.between.iter().any(|visit| visit.element == it),
-            None => state.last_return_over(it).is_some_and(|(from, at)| {
-                promises(from) && state.account().came_back_at(target) == Some(at)
-            }),
+            None => {
+                let by_task = state.last_return_over(it).filter(|it| Some(it.1) == came_back);
+                by_task.is_some_and(|it| promises(ctx.element(it.0))) || is_by_call()
+            }
         })
     })
 }

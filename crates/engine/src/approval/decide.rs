@@ -166,8 +166,10 @@ pub(crate) fn return_vote(
     let (task, rules) = task_and_rules(ctx, id).expect("a work item is of an open task");
     // No colleague makes up for a signature, or answers an objection that was voided.
     let is_needed = || {
+        let shared = task.unit_of(item).into_iter().flat_map(|it| &it.items);
+        let mut shared = shared.filter_map(|it| task.items.get(it)).filter(|it| it.is_pending());
         (rules.mode == Mode::All && words::signs_approvals(rules))
-            || super::lost_refusals::has_objected(ctx, id, &operator.user)
+            || shared.any(|it| lost_refusals::has_objected(ctx, id, it))
     };
     if !vote::keeps_returns(rules) || vote::is_last(rules, task, item) || is_needed() {
         return ReturnVote::Effective;
@@ -190,6 +192,9 @@ pub(super) fn go_on(
     by: Option<&str>,
     automatic: Option<Automatic>,
 ) {
+    if lost_refusals::has_veto_stayed(ctx, id) {
+        return conclude(ctx, id, Some(REJECT.to_owned()), by, automatic);
+    }
     let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
     if let Some(verdict) = vote::verdict(rules, task)
         && (verdict.decision.as_deref().is_some_and(is_refusal)

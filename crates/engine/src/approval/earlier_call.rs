@@ -38,14 +38,43 @@ struct Earlier {
     is_retracted: bool,
 }
 
+/// The visit of a call activity.
+#[derive(Clone, Copy)]
+struct Call {
+    element: ElementIndex,
+    branch: LocalId,
+    visit: u32,
+}
+
+impl From<&Activity> for Call {
+    fn from(open: &Activity) -> Self {
+        Self { element: open.element, branch: open.branch, visit: open.visit }
+    }
+}
+
+/// Reads the caller of an instance, with its call. That may be over, because a payment further on still asks what
+/// happened there. An undone call has no caller any more.
+fn at_call<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>, Call) -> Option<T>) -> Option<T> {
+    let (parent, own) = (ctx.state().parent()?, ctx.state().key());
+    called::inside(ctx, parent.instance, |caller| {
+        let state = caller.state();
+        let finished = || {
+            let mut all = state.way().into_iter().map(|(it, at)| (it, &state.branch(it).path[at]));
+            let (branch, visit) = all.find(|it| it.1.called.last() == Some(&own))?;
+            Some(Call { element: visit.element, branch, visit: visit.number })
+        };
+        let may_have_earlier = !is_first_walk(state) || state.parent().is_some();
+        let open = state.activity(parent.call).map(Call::from);
+        read(caller, open.or_else(|| may_have_earlier.then(finished)?)?)
+    })?
+}
+
 impl Earlier {
     fn of(ctx: &Ctx<'_>) -> Option<Self> {
-        let parent = ctx.state().parent()?;
-        called::inside(ctx, parent.instance, |caller| {
-            let call = caller.state().activity(parent.call)?;
+        at_call(ctx, |caller, call| {
             Self::of_call(caller, call, runs_around(caller, call.branch))
                 .or_else(|| Self::of_callers(caller, call))
-        })?
+        })
     }
 
     /// The same for each earlier run that had the item of this one, wherever that was in its list.
@@ -53,7 +82,7 @@ impl Earlier {
         let read = |caller: &Ctx<'_>| {
             let call = caller.state().activity(ctx.state().parent()?.call)?;
             let of = |(runs, children): (_, Vec<Key>)| {
-                let mut earlier = Self::of_call(caller, call, runs)?;
+                let mut earlier = Self::of_call(caller, call.into(), runs)?;
                 earlier.instances.retain(|it| children.contains(it));
                 earlier.since_initiator.retain(|it| children.contains(it));
                 Some(earlier)
@@ -65,7 +94,7 @@ impl Earlier {
     }
 
     /// The caller may itself have begun anew. Then its earlier instances have made the call.
-    fn of_callers(caller: &Ctx<'_>, call: &Activity) -> Option<Self> {
+    fn of_callers(caller: &Ctx<'_>, call: Call) -> Option<Self> {
         let earlier = Self::of(caller)?;
         let runs = runs_around(caller, call.branch);
         let child = |there: &Ctx<'_>| {
@@ -88,7 +117,7 @@ impl Earlier {
     }
 
     /// None if this run of the caller makes the call for the first time.
-    fn of_call(caller: &Ctx<'_>, call: &Activity, runs: Vec<usize>) -> Option<Self> {
+    fn of_call(caller: &Ctx<'_>, call: Call, runs: Vec<usize>) -> Option<Self> {
         let state = caller.state();
         if !runs.is_empty() && is_first_walk(state) {
             return None;
@@ -212,8 +241,7 @@ pub(crate) fn replaced<T>(ctx: &Ctx<'_>, mut read: impl FnMut(&Ctx<'_>, Shared) 
 
 /// The instances of all earlier visits of this call, newest first. Those of earlier callers are among them.
 pub(crate) fn all(ctx: &Ctx<'_>) -> Vec<Key> {
-    let read = |caller: &Ctx<'_>| {
-        let call = caller.state().activity(ctx.state().parent()?.call)?;
+    let read = |caller: &Ctx<'_>, call: Call| {
         let runs = runs_around(caller, call.branch);
         let of = |there: &Ctx<'_>, last: Option<u32>| {
             let node = same_node(caller, call.element, there)?;
@@ -224,8 +252,7 @@ pub(crate) fn all(ctx: &Ctx<'_>) -> Vec<Key> {
         let earlier = earlier.filter_map(|it| called::inside(caller, it, |there| of(there, None))?);
         Some(of(caller, Some(call.visit - 1)).into_iter().chain(earlier).flatten().collect())
     };
-    let parent = ctx.state().parent();
-    parent.and_then(|it| called::inside(ctx, it.instance, read)?).unwrap_or_default()
+    at_call(ctx, read).unwrap_or_default()
 }
 
 /// The revisions at which the earlier visits of a call have read the variables, newest first.
@@ -410,7 +437,8 @@ fn has_same_values(
                     && Earlier::of(ctx)
                         .is_some_and(|it| it.unchanged.contains(&there.state().key())))
         };
-        let mut differing = now.iter().filter(|it| then.get(it.0) != Some(it.1));
+        let mut differing =
+            now.iter().filter(|it| !objections::mean_the_same(then.get(it.0), Some(it.1)));
         !differing.any(|it| {
             counts(it.0)
                 && !is_of_approvers(it)

@@ -44,16 +44,43 @@ fn objectors(ctx: &Ctx<'_>, task: LocalId, counts: Objection) -> BTreeSet<String
     objectors
 }
 
-/// True for one of those whose reject or word a change, a return or a line back has left unanswered.
-pub(super) fn has_objected(ctx: &Ctx<'_>, task: LocalId, person: &str) -> bool {
+/// True if a change, a return or a line back has left a reject or word unanswered that was said in the place of a work
+/// item.
+pub(super) fn has_objected(ctx: &Ctx<'_>, task: LocalId, item: &WorkItem) -> bool {
     let counts: Objection =
         |ctx, node, it| objects(ctx, node, it) && it.decision.as_deref() != Some(RETURN);
-    let node = ctx.state().activities()[&task].element;
-    let is_own =
-        |it: &Transition| it.operator == person && it.undone.is_some() && counts(ctx, node, it);
-    objectors(ctx, task, counts).contains(person)
+    let (node, people) =
+        (ctx.state().activities()[&task].element, people_in_place(ctx, task, item));
+    let is_own = |it: &Transition| {
+        people.contains(it.operator.as_str()) && it.undone.is_some() && counts(ctx, node, it)
+    };
+    let has_one = |all: BTreeSet<String>| all.iter().any(|it| people.contains(it.as_str()));
+    has_one(objectors(ctx, task, counts))
         || !objections::unanswered(ctx, node, is_own).is_empty()
-        || objections::before_line_back(ctx, node).contains(person)
+        || has_one(objections::before_line_back(ctx, node))
+}
+
+/// True if a place with a veto has sent the very request back, and somebody who was added before it has now rejected.
+/// Its person will not be asked again, so the veto stands.
+pub(super) fn has_veto_stayed(ctx: &Ctx<'_>, id: LocalId) -> bool {
+    let Some((task, rules)) = super::decide::task_and_rules(ctx, id) else { return false };
+    let moot = vote::moot(rules, task);
+    let is_moot = |item: &WorkItem| moot.iter().any(|it| std::ptr::eq(&*task.items[it], item));
+    let has_refused = |item: &WorkItem| {
+        let (open, people) = (&ctx.state().activities()[&id], people_in_place(ctx, id, item));
+        let refusers = objections::refusers(ctx, open.branch, open.element).unwrap_or_default();
+        let voided = objectors(ctx, id, objects);
+        refusers.difference(&voided).any(|it| people.contains(it.as_str()))
+    };
+    !moot.is_empty() && vote::silent_vetoes(rules, task).any(|it| is_moot(it) && has_refused(it))
+}
+
+/// All who have had the place of a work item, in whatever round.
+fn people_in_place<'a>(ctx: &'a Ctx<'_>, task: LocalId, item: &'a WorkItem) -> BTreeSet<&'a str> {
+    let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
+    let own = [item.person(), item.meant_for()].into_iter().flatten();
+    let others = |person| state.others_in_place_of((open.branch, open.element), person);
+    own.clone().chain(own.flat_map(others)).collect()
 }
 
 /// Those who have lost any objection at a node whose task is about to open.
@@ -236,6 +263,7 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
         !objectors(ctx, id, objects).is_empty()
             || objections::refusers(ctx, open.branch, open.element).is_some()
             || !objections::unanswered_people(ctx, open.element).is_empty()
+            || earlier_call::other_calls::has_refused(ctx, open.element)
     };
     (vote::silent_vetoes(rules, task).next().is_some() && is_contested())
         || silent.clone().any(|it| added_before::is_added_too(ctx, id, it))
@@ -250,9 +278,7 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
 pub(super) fn was_objected_in(ctx: &Ctx<'_>, task: LocalId, item: LocalId) -> bool {
     let (state, open) = (ctx.state(), &ctx.state().activities()[&task]);
     let Some((_, found)) = state.item(item) else { return false };
-    let own = [found.person(), found.meant_for()].into_iter().flatten();
-    let others = |person| state.others_in_place_of((open.branch, open.element), person);
-    let people = BTreeSet::from_iter(own.clone().chain(own.flat_map(others)));
+    let people = people_in_place(ctx, task, found);
     let on_path = state.branch(open.branch).path.iter().flat_map(|visit| &visit.decided);
     let on_path = BTreeSet::from_iter(on_path.map(|it| it.revision));
     let said = state.decisions().at(open.element);

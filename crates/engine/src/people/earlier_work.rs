@@ -55,7 +55,7 @@ impl<'s> Passed<'s> {
             return None;
         }
         if self.done.handlers.iter().all(|it| it != user) {
-            return self.voice_in_step(user);
+            return self.reject_for(user).or_else(|| self.voice_in_step(user));
         }
         if is_submission(ctx, self.element()) {
             return None;
@@ -92,6 +92,20 @@ impl<'s> Passed<'s> {
         own.any(|it| it.decision.as_deref() == Some("submit"))
             || rules_of(ctx, self.element()).participants.is_empty()
             || (is_alone && beside::first_decided(ctx, self.element()) == Some(self.element()))
+    }
+
+    /// The reject of somebody whom a person has added before them. They were not asked any more.
+    fn reject_for(self, user: &str) -> Option<Voice> {
+        let vote = self.done.vote.as_deref()?;
+        let items = |unit: &'s ItemUnit| unit.items.iter().filter_map(|id| vote.items.get(id));
+        let deciding = vote.units.iter().filter(|unit| unit.part != VotePart::Assist);
+        let own = deciding.filter(|unit| items(unit).any(|it| it.meant_for() == Some(user)));
+        own.flat_map(items).find_map(|it| match &it.state {
+            ItemState::Decided { decision, revision, .. } if !is_approval(decision.as_deref()) => {
+                Some(Voice { approves: false, revision: *revision, repeats: None })
+            }
+            _ => None,
+        })
     }
 
     /// The decision of a person in a temporary step.

@@ -25,6 +25,7 @@ mod second_payments;
 mod refused_joins;
 mod rejects_in_calls;
 mod same_request;
+mod refused_requests;
 mod sums;
 mod approvers_changes;
 mod second_submits;

@@ -1,7 +1,7 @@
 //! A refusal is about a request. It holds as long as that is the same, by whichever way the flow comes back to its
 //! node: a return, a line, a move or a new call.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{ElementIndex, OnReject};
 use expr::Value;
@@ -68,7 +68,7 @@ pub(crate) fn has_same_values(
     answers(ctx, branch, node, since).is_empty()
 }
 
-/// The changes that could. Only what its node guards can, if that guards anything. A field that is still empty can't, nor
+/// The changes that could. Only what its node guards can, if that guards anything. Another spelling of a value can't, nor
 /// can the bookkeeping of the file, a new answer that nothing reads or, if only others guard, the unguarded note of a clerk.
 fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Vec<Changed> {
     let is_guard = choices::is_guard(ctx, node);
@@ -79,11 +79,8 @@ fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Ve
         };
         !it.is_by_initiator && is_unread() && !choices::is_guarded(ctx, &it.name)
     };
-    let is_still_empty = |it: &Changed| {
-        it.old().is_none_or(is_empty) && ctx.state().variable(branch, &it.name).is_none_or(is_empty)
-    };
     let mut found = rests::changed(ctx.state(), branch, since, 0);
-    found.retain(|it| !is_still_empty(it));
+    found.retain(|it| !mean_the_same(it.old(), ctx.state().variable(branch, &it.name)));
     found.retain(|it| match is_guard {
         true => {
             could_answer_guard(ctx, node, &it.name)
@@ -93,6 +90,31 @@ fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Ve
         false => !is_bookkeeping(ctx, branch, &it.name) && !is_note(it),
     });
     found
+}
+
+/// True if two values differ only as a form and a program spell them: an empty field or unticked box is as good as none,
+/// also in a table, and a number may come as text.
+pub(crate) fn mean_the_same(one: Option<&Value>, other: Option<&Value>) -> bool {
+    fn meaning(value: &Value) -> Option<Value> {
+        let plain = match value {
+            Value::String(text) => {
+                text.trim().parse().map_or_else(|_| text.trim().into(), Value::Number)
+            }
+            Value::List(items) => Value::List(
+                Vec::from_iter(items.iter().map(|it| meaning(it).unwrap_or_default())).into(),
+            ),
+            Value::Context(members) => {
+                let filled =
+                    members.iter().filter_map(|(name, it)| Some((name.clone(), meaning(it)?)));
+                Value::Context(
+                    Some(BTreeMap::from_iter(filled)).filter(|it| !it.is_empty())?.into(),
+                )
+            }
+            other => other.clone(),
+        };
+        (!is_empty(&plain) && plain != Value::Bool(false)).then_some(plain)
+    }
+    one.and_then(meaning) == other.and_then(meaning)
 }
 
 /// True if a reject at a node has brought the present value of a variable. It is the very value that was refused.

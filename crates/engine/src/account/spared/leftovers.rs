@@ -6,7 +6,8 @@ use std::sync::Arc;
 use bpmn::ElementIndex;
 use expr::Value;
 
-use super::{LastWord, is_hers, is_new_request, spots};
+use super::refused_request::binds;
+use super::{LastWord, is_hers, spots};
 use crate::account::paid_before::rounds::is_key_of_payment;
 use crate::account::{
     Point, by_people, calls, choices, has_effect, interrupted, objections, rests, way,
@@ -63,10 +64,7 @@ fn picks_item(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
 /// the same values, whatever people have changed is among them. The newer decisions of others are not.
 fn own(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
     let state = ctx.state();
-    let is_same = word.is_refusal
-        && choices::is_guard(ctx, word.node)
-        && calls::has_payment_behind(ctx, word.node)
-        && !is_new_request(ctx, word, branch);
+    let is_same = binds(ctx, word, branch);
     let is_decided_anew = |name: &str| {
         let by_others = |it: &Transition| {
             (word.at + 1..=state.changed_at(name)).contains(&it.revision) && !is_hers(ctx, it)
@@ -191,7 +189,9 @@ fn has_begun_anew(ctx: &Ctx<'_>, word: LastWord, present: &[&Visit], name: &str)
 fn of_callers(ctx: &Ctx<'_>, word: LastWord) -> Vec<Variables> {
     let read = |caller: &Ctx<'_>, call: &Activity| {
         let mut found = match earlier_call::began_at(caller, call).first() {
-            Some(&at) => own(caller, LastWord { node: call.element, at, ..word }, call.branch),
+            Some(&at) => {
+                own(caller, LastWord { node: call.element, at, earlier: None, ..word }, call.branch)
+            }
             None => Vec::new(),
         };
         found.extend(of_callers(caller, word));

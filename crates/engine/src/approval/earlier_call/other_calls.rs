@@ -1,10 +1,11 @@
 //! Several call activities may start the same process. An added approver or a temporary step that has rejected in one
-//! of them is owed in the next, if that puts the same request to the same people.
+//! of them is owed in the next, if that puts the same request to the same people. After any reject, so are the vetoes.
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, OnReject};
 
 use super::{calls_in, has_same_values, insert, is_first_walk, runs_around, same_node};
 use crate::account::{called, calls, choices, objections};
+use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::InsertedStep;
 use crate::instance::Instance;
@@ -43,6 +44,15 @@ pub(super) fn with_same_request(ctx: &Ctx<'_>, node: ElementIndex) -> Vec<Key> {
             && has_same_values(ctx, node, *it, counts)
     });
     found
+}
+
+/// True if the last word of a node in them is a refusal.
+pub(in crate::approval) fn has_refused(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let mut found = None;
+    for key in super::all_with_same_request(ctx, node) {
+        called::inside(ctx, key, |there| objections::refusers_in(ctx, node, there, &mut found));
+    }
+    found.is_some() && rules_of(ctx, node).on_reject != OnReject::Line
 }
 
 /// A called instance has got its variables. It gets the steps that have rejected in the last one with its request.

@@ -1,0 +1,71 @@
+//! If the guard of a payment has refused a request, and that comes round as it was, it does not matter what leads it past
+//! the guard.
+
+use super::LastWord;
+use crate::account::paid_before::rounds::is_key_of_payment;
+use crate::account::{by_people, calls, choices, levels, objections, rests, way};
+use crate::approval::earlier_call;
+use crate::back::Spot;
+use crate::ctx::Ctx;
+use crate::instance::Activity;
+use crate::key::LocalId;
+
+/// True if the skip or choice of a visit has left out such a guard. On a line back that the file draws, people may have mended
+/// something that it does not guard, or the reject may have gone straight to somebody who decides anew.
+pub(super) fn is_passed_by(ctx: &Ctx<'_>, word: LastWord, spot: Spot) -> bool {
+    let visit = spot.visit(ctx.state());
+    let lead_there = |flows: &[_]| way::leads_to(ctx.model.definition(), flows, word.node);
+    let leaves_out = visit.element == word.node
+        || (lead_there(&choices::would_take(ctx, spot.branch, visit, None))
+            && visit.decision.as_ref().is_some_and(|it| !lead_there(&it.flows)));
+    let is_mended: Since<'_> = &|ctx, word, branch| {
+        let changed = rests::changed(ctx.state(), branch, word.at, 0);
+        changed.iter().any(|it| by_people::have_set(ctx, &it.name))
+    };
+    let was_hers: Since<'_> =
+        &|ctx, word, _| earlier_call::with_initiator_at(ctx.state()) > word.at;
+    let is_as_drawn = || {
+        since(ctx, word, spot.branch, is_mended)
+            || (levels::has_read_word(ctx, visit) && !since(ctx, word, spot.branch, was_hers))
+    };
+    leaves_out
+        && binds(ctx, word, spot.branch)
+        && (objections::has_sent_back(ctx, word.node) || !is_as_drawn())
+}
+
+/// True if the guard of a payment has refused the request that a branch has.
+pub(super) fn binds(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> bool {
+    word.is_refusal
+        && choices::is_guard(ctx, word.node)
+        && calls::has_payment_behind(ctx, word.node)
+        && !is_new_request(ctx, word, branch)
+}
+
+/// True if a payment is for another item, or something has changed that could answer a refusal.
+pub(super) fn is_new_request(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> bool {
+    let has_changed: Since<'_> = &|ctx, word, branch| {
+        let changed = rests::changed(ctx.state(), branch, word.at, 0);
+        !objections::has_same_values(ctx, branch, word.node, word.at)
+            || changed.iter().any(|it| is_key_of_payment(ctx, &it.name))
+    };
+    word.earlier.is_some_and(|it| !earlier_call::with_same_request(ctx, word.node).contains(&it))
+        || since(ctx, word, branch, has_changed)
+}
+
+/// Says whether something has happened since a word.
+type Since<'s> = &'s dyn Fn(&Ctx<'_>, LastWord, LocalId) -> bool;
+
+/// Asks that in the instance that has come round. For a word in an earlier instance of a call, that is a caller.
+fn since(ctx: &Ctx<'_>, word: LastWord, branch: LocalId, has_happened: Since<'_>) -> bool {
+    let in_caller = |caller: &Ctx<'_>, call: &Activity| {
+        let word = match earlier_call::began_at(caller, call).first() {
+            Some(&at) => LastWord { node: call.element, at, earlier: None, ..word },
+            None => word,
+        };
+        since(caller, word, call.branch, has_happened)
+    };
+    match word.earlier {
+        Some(_) => calls::in_caller(ctx, in_caller) == Some(true),
+        None => has_happened(ctx, word, branch),
+    }
+}
