@@ -7,6 +7,7 @@
 
 mod stale;
 mod results;
+mod handed;
 mod unknown;
 pub(super) mod rounds;
 pub(super) mod members;
@@ -402,37 +403,9 @@ impl<'w, 'a> Walk<'w, 'a> {
             let differs = |it: &Stale| is_unknown || !it.is_known() || with(&now) != with(&then);
             causes.extend(self.values.cause(ctx.model.read_by(asked)).filter(differs));
         }
-        let is_taken = |name: &str| {
-            ctx.model.collection_of(element) == Some(name)
-                || !calls::handed(ctx.model, element, name).is_empty()
-        };
-        let taken = self.values.differing(ctx.state(), branch).filter(|(name, it)| {
-            // A guard on a local variable also covers its source, which is judged by itself.
-            let matters = || !then.contains_key(*name) || calls::is_named_below(ctx, element, name);
-            is_taken(name) && (!it.is_known() || now.get(*name) != then.get(*name)) && matters()
-        });
-        causes.extend(taken.map(|it| it.1.clone()));
+        causes.extend(self.taken(step, &then, &now));
         for cause in causes {
             self.judge(step, Some(cause), &LeftOut::of(element));
-        }
-    }
-
-    /// A call whose process is chosen by an expression has left out the people of any other.
-    fn judge_called(&mut self, step: Step<'_>, seen: &Values) {
-        let (ctx, element) = (self.ctx, step.visit.element);
-        let ElementKind::CallActivity(call) = &ctx.element(element).kind else { return };
-        let Text::Expression(which) = &call.called else { return };
-        let cause = seen.cause(ctx.model.read_by(which));
-        let Some(cause) = cause.filter(|_| self.spots.contains(&step.spot)) else { return };
-        let key = evaluate::value_with(ctx, step.spot.branch, which, &seen.known());
-        let key = key.map(|it| it.to_text()).unwrap_or_default();
-        let is_other = ctx.state().account().called(element).is_some_and(|it| *it.key != *key);
-        let counts = |name: &&Arc<str>| match cause.is_known() {
-            true => is_other && calls::would_guard(ctx, element, &key, name),
-            false => choices::is_guarded(ctx, name),
-        };
-        for name in cause.sources.keys().filter(counts) {
-            self.found.entry(cause.first).or_default().insert(name.clone());
         }
     }
 

@@ -412,3 +412,34 @@ fn an_answer_of_an_earlier_call_spares_no_guard_unless_it_is_given_again() {
         says(&family.state(), wanted);
     }
 }
+
+#[test]
+fn a_guard_corrects_the_amount_behind_an_answer_that_has_left_out_nobody() {
+    let guard = "user c who=cfo +guarded=amount";
+    let called = format!("start s -> c\n{guard} -> e\nend e");
+    for (node, test) in [
+        (format!("{guard} -> y"), "decision = \"reject\""),
+        ("CALL\nflow c -> y".to_owned(), "calledOutcomeClass = \"rejected\""),
+    ] {
+        let text = format!(
+            "start s -> k\njob k -> x\nxor x -> c [= risk > 5], pay default\n{node}
+            xor y -> fix [= {test}], pay default\nuser fix assignee=ines -> k\njob pay pays=true -> e\nend e"
+        );
+        let answered = |called: &str| {
+            let mut family = Family::start(&text, called);
+            family.caller("complete-job k $risk=9");
+            family
+        };
+        let mut family = answered(&called);
+        family.child("complete c user=cfo $amount=90");
+        assert_eq!(family.state(), "pay", "{node}");
+        let mut family = answered(&called);
+        family.child("complete c user=cfo decision=reject");
+        family.caller("complete fix user=ines $amount=90");
+        assert_eq!(family.state(), if node.starts_with("CALL") { "c" } else { "k" });
+        if node.starts_with("CALL") {
+            let mut family = answered(&called.replace("-> e", "-> book\njob book -> e"));
+            says(&family.child("complete c user=cfo $amount=90"), "FIELD_NOT_ALLOWED");
+        }
+    }
+}

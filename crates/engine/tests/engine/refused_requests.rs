@@ -53,9 +53,9 @@ fn only_a_new_amount_leads_past_a_guard_who_has_refused() {
         ),
     ] {
         for (guard, called, hers) in guards() {
-            // Behind a worker and a call, her task could not change the amount.
-            let may_change = step != "job k" || hers == "s" || called == IDLE;
-            for change in ["", "$amount=5"].into_iter().filter(|it| may_change || it.is_empty()) {
+            // Before a job, a change in her task calls the guard again at once.
+            let calls_again = step == "job k" && hers == "fix" && called != IDLE;
+            for change in ["", "$amount=5"].into_iter().filter(|it| !calls_again || it.is_empty()) {
                 let flag = if test == "large" { "$large=false" } else { "" };
                 let text = format!(
                     "start s -> k\n{step} -> x\nxor x -> c [= {test} and amount > 5], pay default\n{guard}"

@@ -9,6 +9,7 @@ use super::{handed, in_caller, is_named_from, newest_called, outputs};
 use crate::account::{Point, called, can_reach, has_effect, pays, rests, still_to_come};
 use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
+use crate::data::computed::has_worker;
 use crate::instance::Instance;
 use crate::model::{self, Model};
 
@@ -159,6 +160,13 @@ pub(crate) fn has_below(
     let has_one = |it: &Model| it.definition().elements.iter().any(is_such);
     matches!(model.definition().element(call).kind, ElementKind::CallActivity(_))
         && called_at(ctx, model, call).is_some_and(|it| is_any_from(ctx, &it, &has_one))
+}
+
+/// True for the call of a known process that only asks people and computes.
+pub(crate) fn has_no_work(ctx: &Ctx<'_>, call: ElementIndex) -> bool {
+    let is_work = |it: &Element| has_worker(it) || has_effect(it);
+    let called = called_at(ctx, ctx.model, call).filter(|_| !pays(ctx.element(call)));
+    called.is_some_and(|it| !it.definition().elements.iter().any(is_work))
 }
 
 /// True if the flow can come to a payment behind a node, here or in a caller.

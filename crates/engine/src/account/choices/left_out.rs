@@ -1,5 +1,6 @@
 //! Whom a choice has left out, and whether a change concerns them.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -133,9 +134,12 @@ impl LeftOut {
             matches!(&ctx.element(*it).kind, ElementKind::EndEvent(end) if end.rejected)
                 || way::fails(definition, *it)
         };
+        let to_come = LazyCell::new(|| way::still_to_come(definition, taken));
         let is_still_to_go_out = |element: &ElementIndex| {
             has_effect(ctx.element(*element))
                 && later.iter().all(|it| it.element != *element || it.left == 0)
+                && (to_come.contains(element) || ctx.state().visits(*element) == 0)
+                && !calls::has_no_work(ctx, *element)
         };
         let refuses = near.iter().any(is_refusal)
             || own.difference(&other).any(is_still_to_go_out)
