@@ -402,7 +402,8 @@ pub(super) fn tell(
     let to = site.target();
     let last = visits.last().copied();
     let target = last.filter(|spot| spot.visit(state).element == to);
-    let reused = super::take_back_results::of_move(ctx, visits.iter().map(|it| it.visit(state)));
+    let reused =
+        super::take_back_results::of_move(ctx, visits.iter().map(|it| it.visit(state)), to);
     let path = leave::undone(ctx.model, state, &event_branches::with(state, visits), target);
     let mut nodes = state.current_nodes().into_iter();
     let from = nodes.next().filter(|_| nodes.next().is_none());

@@ -72,7 +72,7 @@ pub(super) fn flags<'v>(
     values.extend(before_flags(ctx, &undone, to));
     values.extend(before_reuse(ctx, &undone));
     values.extend(counts::without(ctx, &undone));
-    let mut rewound = sums::of(ctx, &undone);
+    let mut rewound = sums::of(ctx, &undone, to);
     rewound.extend(rewind::of(ctx, &undone, kind == BackKind::Retract));
     rewound.extend(rewind::grants(ctx, &undone, to));
     values.extend(rewound.clone());
@@ -85,9 +85,13 @@ pub(super) fn refused_grants(ctx: &Ctx<'_>, undone: &[&Visit], node: ElementInde
 }
 
 /// The move of an administrator keeps all but the sums, and what was set for a later stage.
-pub(super) fn of_move<'v>(ctx: &'v Ctx<'_>, undone: impl Iterator<Item = &'v Visit>) -> GivenBack {
+pub(super) fn of_move<'v>(
+    ctx: &'v Ctx<'_>,
+    undone: impl Iterator<Item = &'v Visit>,
+    to: ElementIndex,
+) -> GivenBack {
     let undone = Vec::from_iter(undone);
-    let (mut values, sums) = (before_reuse(ctx, &undone), sums::of(ctx, &undone));
+    let (mut values, sums) = (before_reuse(ctx, &undone), sums::of(ctx, &undone, to));
     values.extend(sums.clone());
     given_back_with(ctx, values, |name, _| sums.keys().any(|it| &*it.1 == name))
 }

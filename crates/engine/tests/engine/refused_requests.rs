@@ -219,11 +219,12 @@ fn another_spelling_is_no_new_request() {
         ("$amount=\"100\"", false),
         ("$lines=[{\"n\":1,\"note\":null,\"tax\":\"\"}]", false),
         ("$urgent=true", true),
+        ("$account=\"07\"", true),
         ("$amount=\"10\"", true),
         ("$lines=[{\"n\":1,\"note\":0}]", true),
     ] {
         for (text, called, waits) in &drawings {
-            let mut family = started(text, called, "$lines=[{\"n\":1}]");
+            let mut family = started(text, called, "$lines=[{\"n\":1}] $account=\"7\"");
             family.child("complete a user=bob decision=reject");
             family.caller(&format!("complete s user=ines {change}"));
             family.child("complete a user=ann");
@@ -290,4 +291,15 @@ fn dedupe_asks_whose_place_has_rejected_since() {
         ));
         assert_eq!(family.state(), wanted);
     }
+}
+
+#[test]
+fn the_next_item_of_a_loop_may_have_the_refused_amount() {
+    let text = format!(
+        "start s -> k\njob k -> x\nxor x -> c [= large], pay default\nuser c {GUARD} -> y
+        xor y -> k [= decision = \"reject\"], pay default"
+    );
+    let mut family = started(&text, IDLE, "");
+    family.caller("complete-job k $large=true; complete c user=cfo decision=reject; complete-job k $large=false");
+    assert_eq!(family.state(), "pay");
 }

@@ -176,3 +176,17 @@ fn a_status_that_only_the_file_sets_is_no_part_of_the_request() {
         assert_eq!(family.state(), wanted);
     }
 }
+
+#[test]
+fn a_value_of_the_start_is_no_status_because_the_file_could_set_it() {
+    let rate = |id, amount: &str| script(id, "amount", amount, "a");
+    let text = format!(
+        "start s -> x\nxor x -> k [= kind = 1], l [= kind = 2], a default\n{}\n{}
+        user a who=ann +guarded=* -> w\njob w -> pay\njob pay pays=true -> e\nend e",
+        rate("k", "100"),
+        rate("l", "5000")
+    );
+    let mut family = Family::start(&text, crate::derived_values::IDLE);
+    family.caller("complete a user=ann; complete-job w $amount=5000");
+    assert_eq!(family.state(), "a");
+}

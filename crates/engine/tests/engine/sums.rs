@@ -83,8 +83,14 @@ fn a_sum_stays_if_the_new_walk_would_not_make_it_again() {
         "user k who=kim -> b\nboundary late on=k duration=PT1H -> t\n{}",
         script("t", "amount", "amount + 10", "b")
     );
-    for steps in [by_flag, by_index, late_fee] {
-        let mut family = started(&steps, "$has_fee=false $i=0 $fees=[10]");
+    let by_race = format!(
+        "events k -> m, late\ncatch m message=m -> b\ncatch late duration=PT1H -> t\n{}",
+        script("t", "amount", "amount + 10", "b")
+    );
+    let used_up = "<task id='k'><extensionElements><zeebe:ioMapping><zeebe:output source='= amount + extra' target='amount'/>\
+        <zeebe:output source='= 0' target='extra'/></zeebe:ioMapping></extensionElements></task>\nflow k -> b";
+    for steps in [by_flag, by_index, late_fee, by_race, used_up.into()] {
+        let mut family = started(&steps, "$has_fee=false $i=0 $fees=[10] $extra=10");
         family.caller(&format!("wait 3600000; {AGAIN}"));
         assert_eq!(value(&family, "amount"), "110", "{steps}");
     }
@@ -99,4 +105,34 @@ fn a_discount_for_a_reject_stays() {
     let mut family = started(&steps, "");
     family.caller(&format!("complete k user=kim decision=reject; complete k user=kim; {AGAIN}"));
     assert_eq!(value(&family, "amount"), "90");
+}
+
+#[test]
+fn a_timer_that_the_fee_does_not_need_keeps_no_sum() {
+    let steps = format!(
+        "user k who=kim -> t\nboundary late on=k duration=PT1H -> t\n{}",
+        script("t", "amount", "amount + 10", "b")
+    );
+    let mut family = started(&steps, "");
+    family.caller(&format!("wait 3600000; {AGAIN}"));
+    assert_eq!(value(&family, "amount"), "100");
+}
+
+#[test]
+fn a_move_into_one_branch_keeps_the_fee_of_the_other() {
+    let steps = format!(
+        "and k -> t, l\n{}\nuser l who=law -> j\nand j -> b",
+        script("t", "amount", "amount + 10", "j")
+    );
+    let mut family = started(&steps, "");
+    family.caller("complete l user=law; reroute to=l user=root groups=admin reason=r");
+    assert_eq!(value(&family, "amount"), "110");
+}
+
+#[test]
+fn a_count_with_a_limit_goes_on() {
+    let mut family =
+        started(&script("k", "level", "min([level + 1, top])", "b"), "$level=0 $top=2");
+    family.caller(&format!("{AGAIN}; complete a user=max"));
+    assert_eq!(value(&family, "level"), "2");
 }

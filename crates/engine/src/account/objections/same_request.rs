@@ -1,7 +1,7 @@
 //! A refusal is about a request. It holds as long as that is the same, by whichever way the flow comes back to its
 //! node: a return, a line, a move or a new call.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, OnReject};
 use expr::Value;
@@ -95,26 +95,21 @@ fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Ve
 /// True if two values differ only as a form and a program spell them: an empty field or unticked box is as good as none,
 /// also in a table, and a number may come as text.
 pub(crate) fn mean_the_same(one: Option<&Value>, other: Option<&Value>) -> bool {
-    fn meaning(value: &Value) -> Option<Value> {
-        let plain = match value {
-            Value::String(text) => {
-                text.trim().parse().map_or_else(|_| text.trim().into(), Value::Number)
-            }
-            Value::List(items) => Value::List(
-                Vec::from_iter(items.iter().map(|it| meaning(it).unwrap_or_default())).into(),
-            ),
-            Value::Context(members) => {
-                let filled =
-                    members.iter().filter_map(|(name, it)| Some((name.clone(), meaning(it)?)));
-                Value::Context(
-                    Some(BTreeMap::from_iter(filled)).filter(|it| !it.is_empty())?.into(),
-                )
-            }
-            other => other.clone(),
-        };
-        (!is_empty(&plain) && plain != Value::Bool(false)).then_some(plain)
+    let filled = |it: &&Value| !is_empty(it) && **it != Value::Bool(false);
+    match (one.filter(filled), other.filter(filled)) {
+        (Some(Value::Number(number)), Some(Value::String(text)))
+        | (Some(Value::String(text)), Some(Value::Number(number))) => {
+            text.trim().parse().ok() == Some(*number)
+        }
+        (Some(Value::List(one)), Some(Value::List(other))) => {
+            one.len() == other.len()
+                && one.iter().zip(other.iter()).all(|it| mean_the_same(Some(it.0), Some(it.1)))
+        }
+        (Some(Value::Context(one)), Some(Value::Context(other))) => {
+            one.keys().chain(other.keys()).all(|it| mean_the_same(one.get(it), other.get(it)))
+        }
+        (one, other) => one == other,
     }
-    one.and_then(meaning) == other.and_then(meaning)
 }
 
 /// True if a reject at a node has brought the present value of a variable. It is the very value that was refused.

@@ -94,26 +94,25 @@ fn is_of_start(ctx: &Ctx<'_>, name: &str) -> bool {
         changes.filter(|it| is_local || it.holder == Holder::Region(Instance::ROOT_REGION));
     let mut writes =
         changes.filter_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?))).peekable();
-    let is_given =
-        |(_, (_, then)): &(_, &(_, Option<Value>))| then.is_some() && !is_status(ctx, name);
+    let is_given = |(_, (_, then)): &(_, &(_, Option<Value>))| {
+        then.as_ref().is_some_and(|it| !is_status(ctx, name, it))
+    };
     writes.peek().is_none_or(is_given) || writes.any(|it| is_submitted(ctx, it.0, name))
 }
 
-/// True if a variable has only ever had constants that steps of the file give it. The account does not tell a first value
-/// of the start from one that a step has set before the first task.
-fn is_status(ctx: &Ctx<'_>, name: &str) -> bool {
-    let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
-    let makers =
-        choices::all(ctx).filter(|it| model::results(ctx.element(*it)).any(|it| it == name));
-    let constants = Vec::from_iter(makers.filter_map(|it| {
-        let anew =
-            computed::anew(ctx, root, it, &Variables::new()).filter(|it| it.read.is_empty())?;
-        anew.gives.ok()?.remove(name)
-    }));
-    let earlier =
-        state.account().changes_since(0).flat_map(|it| &it.before).filter(|it| &*it.0 == name);
-    let mut values = earlier.map(|it| it.1.as_ref()).chain([state.variable(root, name)]).flatten();
-    values.all(|it| constants.contains(it))
+/// True if steps of the file have set a variable to constants: to an earlier value, and to its present one. The account does
+/// not tell a first value of the start from one that a step has set before the first task.
+fn is_status(ctx: &Ctx<'_>, name: &str, earlier: &Value) -> bool {
+    let constant = |step: ElementIndex| {
+        model::results(ctx.element(step)).find(|it| *it == name)?;
+        let anew = computed::anew(ctx, Instance::ROOT_BRANCH, step, &Variables::new())?;
+        anew.gives.ok().filter(|_| anew.read.is_empty())?.remove(name)
+    };
+    let state = ctx.state();
+    let last = state.account().given().get(name).and_then(|it| it.iter().rfind(|it| it.is_new)?.by);
+    last.is_some_and(|it| constant(it.0).is_some())
+        && choices::all(ctx)
+            .any(|it| state.visits(it) > 0 && constant(it).as_ref() == Some(earlier))
 }
 
 /// True if a variable had a value when a node opened or was decided, and a person has entered one at any time, as a

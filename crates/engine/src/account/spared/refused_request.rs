@@ -3,15 +3,16 @@
 
 use super::LastWord;
 use crate::account::paid_before::rounds::is_key_of_payment;
-use crate::account::{by_people, calls, choices, levels, objections, rests, way};
+use crate::account::{by_people, calls, choices, objections, rests, way};
 use crate::approval::earlier_call;
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::instance::Activity;
 use crate::key::LocalId;
 
-/// True if the skip or choice of a visit has left out such a guard. On a line back that the file draws, people may have mended
-/// something that it does not guard, or the reject may have gone straight to somebody who decides anew.
+/// True if the skip or choice of a visit has left out such a guard. A line back that the file draws counts only if the
+/// initiator has sent the request again, and nobody has mended anything. Else it may lead to the next item, or to somebody
+/// who decides anew.
 pub(super) fn is_passed_by(ctx: &Ctx<'_>, word: LastWord, spot: Spot) -> bool {
     let visit = spot.visit(ctx.state());
     let lead_there = |flows: &[_]| way::leads_to(ctx.model.definition(), flows, word.node);
@@ -24,13 +25,11 @@ pub(super) fn is_passed_by(ctx: &Ctx<'_>, word: LastWord, spot: Spot) -> bool {
     };
     let was_hers: Since<'_> =
         &|ctx, word, _| earlier_call::with_initiator_at(ctx.state()) > word.at;
-    let is_as_drawn = || {
-        since(ctx, word, spot.branch, is_mended)
-            || (levels::has_read_word(ctx, visit) && !since(ctx, word, spot.branch, was_hers))
-    };
+    let is_sent_again =
+        || since(ctx, word, spot.branch, was_hers) && !since(ctx, word, spot.branch, is_mended);
     leaves_out
         && binds(ctx, word, spot.branch)
-        && (objections::has_sent_back(ctx, word.node) || !is_as_drawn())
+        && (objections::has_sent_back(ctx, word.node) || is_sent_again())
 }
 
 /// True if the guard of a payment has refused the request that a branch has.
