@@ -303,7 +303,9 @@ pub(super) fn asks_before_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool 
 }
 
 fn approves_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    is_approver(ctx, element) && calls::has_payment_behind(ctx, element)
+    let is_marked = |it: &Element| is_asking(it) && !way::is_unmarked(it);
+    (is_approver(ctx, element) || calls::has_below(ctx, ctx.model, element, is_marked))
+        && calls::has_payment_behind(ctx, element)
 }
 
 /// The guards, and the approvers before a payment, to which lines lead with other values, and that the flow has left

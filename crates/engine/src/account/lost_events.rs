@@ -4,6 +4,7 @@
 
 use bpmn::{Element, ElementIndex, ElementKind, Mode, OnReject, Trigger};
 
+use super::combined::appeals::guard_as_much;
 use super::dropped::{self, OF_EARLIER_CALL};
 use super::recount::Retry;
 use super::{
@@ -11,7 +12,7 @@ use super::{
     waivers, way,
 };
 use crate::approval::earlier_call::{self, Shared};
-use crate::back::rules_of;
+use crate::back::{return_to_caller, rules_of};
 use crate::ctx::Ctx;
 use crate::event::{Cause, DebtKind};
 use crate::instance::{Doer, EffectState, Instance};
@@ -39,7 +40,49 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         behind(ctx, to, nodes.map(|it| (it, OF_EARLIER_CALL)).collect(), |it| visited(it).is_some())
     };
     found.extend(earlier_call::replaced(ctx, of_earlier_call).into_iter().flatten());
+    if found.is_empty() {
+        found = of_undone_calls(ctx, to);
+    }
     found
+}
+
+/// The debts for the guards that have said otherwise in the undone instances of this call.
+fn of_undone_calls(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
+    let has_wait = choices::all(ctx).any(|it| Wait::of(ctx, it).is_some());
+    let undone = if has_wait { earlier_call::undone(ctx) } else { Vec::new() };
+    // The newest instance that has come to an element.
+    let last_at = |node| {
+        let has_come = |there: &Ctx<'_>| {
+            earlier_call::same_node(ctx, node, there).filter(|it| there.state().visits(*it) > 0)
+        };
+        undone.iter().find_map(|it| Some((*it, called::inside(ctx, *it, has_come)??)))
+    };
+    let is_owed = |node: &ElementIndex| {
+        let Some((key, own)) = last_at(*node) else { return false };
+        let has_stand_in = || {
+            let standing = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+            let new = standing
+                .filter(|it| interrupted::has_approved(ctx, it) && last_at(it.element).is_none());
+            guard_as_much(ctx, &Vec::from_iter(new.map(|it| it.element)), *node)
+        };
+        let is_outdated =
+            || !earlier_call::with_same_request(ctx, *node).contains(&key) && !has_stand_in();
+        let differs = |there: &Ctx<'_>| {
+            let mut open = there.state().account().objections(|it| it.node == own);
+            has_said_otherwise(there, own)
+                || (return_to_caller::has_returned(there.state()) && open.next().is_some())
+                || (last_say(there, own).is_some() && is_outdated())
+        };
+        called::inside(ctx, key, differs) == Some(true)
+    };
+    let guards = choices::all(ctx)
+        .filter(|it| !undone.is_empty() && is_final_guard(ctx, *it))
+        .filter(is_owed);
+    behind(ctx, to, guards.map(|it| (it, OF_EARLIER_CALL)).collect(), |it| last_at(it).is_some())
+}
+
+fn is_final_guard(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    choices::is_guard(ctx, node) && rules_of(ctx, node).on_reject != OnReject::Line
 }
 
 /// The approvers whom an event was sure to lead to, if its own change has sent the flow back before they were asked.
@@ -71,11 +114,8 @@ fn returned_guards(ctx: &Ctx<'_>) -> Vec<Undone> {
     if account.cut_at() == 0 {
         return Vec::new();
     }
-    let guards = choices::all(ctx).filter(|it| {
-        choices::is_guard(ctx, *it)
-            && rules_of(ctx, *it).on_reject != OnReject::Line
-            && account.asked_again().all(|again| again != *it)
-    });
+    let guards = choices::all(ctx)
+        .filter(|it| is_final_guard(ctx, *it) && account.asked_again().all(|again| again != *it));
     let owed = guards.filter_map(|node| {
         let opened = account.opening(node)?.at;
         let is_open = opened > account.submitted_at() && last_say(ctx, node).is_none();

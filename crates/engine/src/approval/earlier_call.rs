@@ -239,6 +239,11 @@ pub(crate) fn replaced<T>(ctx: &Ctx<'_>, mut read: impl FnMut(&Ctx<'_>, Shared) 
     earlier.instances.iter().filter_map(&mut read).collect()
 }
 
+/// The instances of the undone visits right before this call, newest first.
+pub(crate) fn undone(ctx: &Ctx<'_>) -> Vec<Key> {
+    Earlier::of(ctx).unwrap_or_default().instances
+}
+
 /// The instances of all earlier visits of this call, newest first. Those of earlier callers are among them.
 pub(crate) fn all(ctx: &Ctx<'_>) -> Vec<Key> {
     let read = |caller: &Ctx<'_>, call: Call| {

@@ -184,13 +184,17 @@ fn of_unanswered(ctx: &Ctx<'_>, spot: Spot, name: &str) -> Vec<[Value; 2]> {
     let mut found = verdicts::of_unanswered(ctx, &earlier, name);
     let cut_off = earlier.iter().filter(|it| is_cut_off(ctx, it));
     found.extend(cut_off.filter_map(|it| mapped_values(ctx, spot.branch, it.element, name)));
-    let above = calls::in_caller(ctx, |caller, call| {
+    found.extend(at_source(ctx, name, of_unanswered).unwrap_or_default());
+    found
+}
+
+/// Reads the caller at its call, with the variable that it has handed in under a name.
+fn at_source<T>(ctx: &Ctx<'_>, name: &str, read: fn(&Ctx<'_>, Spot, &str) -> T) -> Option<T> {
+    calls::in_caller(ctx, |caller, call| {
         let name = calls::outer_name(caller.model, call.element, name)?;
         let index = caller.state().branch(call.branch).path.len().checked_sub(1)?;
-        Some(of_unanswered(caller, Spot { branch: call.branch, index }, name))
-    });
-    found.extend(above.flatten().unwrap_or_default());
-    found
+        Some(read(caller, Spot { branch: call.branch, index }, name))
+    })?
 }
 
 /// True if a task lists both words, so that people choose between them.
@@ -223,13 +227,15 @@ fn makes_word(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
 
 /// True if the flow has come to people whose word a variable was to have, or the entry of a node in `decisions`.
 fn was_asked(ctx: &Ctx<'_>, spot: Spot, name: &str, node: Option<&Arc<str>>) -> bool {
-    before(ctx, spot).into_iter().any(|visit| {
+    let in_caller = || at_source(ctx, name, |it, spot, name| was_asked(it, spot, name, None));
+    let is_own = before(ctx, spot).into_iter().any(|visit| {
         let is_source = match node {
             Some(node) => *ctx.element(visit.element).id == **node && is_cut_off(ctx, visit),
             None => name == DECISION || makes_word(ctx, visit.element, name),
         };
         is_source && has_people(ctx, visit)
-    })
+    });
+    is_own || (node.is_none() && in_caller() == Some(true))
 }
 
 fn is_cut_off(ctx: &Ctx<'_>, visit: &Visit) -> bool {

@@ -8,7 +8,7 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex};
 use super::answers::is_goal;
 use super::inputs::spots_before;
 use super::said::{self, Said};
-use super::unread;
+use super::{call_words, unread};
 use crate::account::recount::Retry;
 use crate::account::{
     Entry, Point, called, calls, can_approve, can_reach, choices, interrupted, refusals, tokens,
@@ -59,8 +59,11 @@ fn event_that_escalates(ctx: &Ctx<'_>, task: Spot, to: &Visit) -> Option<Spot> {
     is_owed.then_some(Spot { index: task.index + 1, ..task })
 }
 
-/// True for a task that has passed because it had nobody to ask but the initiator.
+/// True for a task that has passed because it had nobody to ask but the initiator, or a call with only such tasks.
 fn has_found_nobody(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    if let Some(child) = visit.called.last() {
+        return called::inside(ctx, *child, |it| has_only(it, has_found_nobody)) == Some(true);
+    }
     let runs = way::runs_of(ctx.state(), visit);
     if !runs.is_empty() {
         return runs.iter().all(|it| has_found_nobody(ctx, it));
@@ -74,19 +77,18 @@ fn has_found_nobody(ctx: &Ctx<'_>, visit: &Visit) -> bool {
 /// The lines that have read a word which leads to a task that an approval would spare.
 fn lines_that_escalate(ctx: &Ctx<'_>, said: Spot, to: &Visit) -> Option<Spot> {
     let (state, visit) = (ctx.state(), said.visit(ctx.state()));
-    let word = visit
-        .done
-        .as_ref()?
-        .decision
-        .as_deref()
-        .filter(|it| !words::is_yes(it) && !is_refusal(it))?;
+    let word = match &visit.done {
+        Some(done) => done.decision.clone(),
+        None => call_words::word_of_call(ctx, visit),
+    };
+    let word = word.filter(|it| !words::is_yes(it) && !is_refusal(it))?;
     let reads = |it: &Spot| {
         let lines = it.visit(state);
         lines.decision.is_some() && !ctx.model.readers_at(Point::Out(lines.element)).is_empty()
     };
     let mut later =
         (said.index..state.branch(said.branch).path.len()).map(|index| Spot { index, ..said });
-    let asks = weight::asks_instead(ctx, visit.element, word).contains(&to.element);
+    let asks = weight::asks_instead(ctx, visit.element, &word).contains(&to.element);
     later.find(reads).filter(|_| {
         asks && !is_heard(ctx, visit.element, to) && !people::is_submission(ctx, to.element)
     })

@@ -8,7 +8,7 @@ use super::said::{self, Said};
 use super::{other_lines, unread, verdicts};
 use crate::account::recount::Retry;
 use crate::account::{
-    Entry, Point, can_approve, can_reach, choices, interrupted, recount, tokens, way,
+    Entry, Point, by_people, can_approve, can_reach, choices, interrupted, recount, tokens, way,
 };
 use crate::approval::verdict;
 use crate::back::{Spot, rules_of};
@@ -125,10 +125,15 @@ pub(super) fn spared(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     )
 }
 
-/// True if a person has changed a variable, but not with an approval among some visits, nor in a task that gives it.
+/// True if a person has changed a variable, but not with an approval among some visits, nor in a task or call that gives it.
 fn is_by_bystander(ctx: &Ctx<'_>, visits: &[&Visit], change: &Change, name: &str) -> bool {
     let vote = change.writer.as_ref().map(|it| it.vote);
-    change.is_by_person()
+    let is_in_other_call = |it: &&Visit| {
+        Some(it.gave) == vote
+            && said::in_variable(ctx, it, name).is_none()
+            && by_people::is_theirs(ctx, change, name)
+    };
+    (change.is_by_person() || visits.iter().any(is_in_other_call))
         && !verdicts::is_forgotten(ctx, vote)
         && !is_of_task(ctx, vote, name)
         && approver(ctx, visits, vote).is_none()
@@ -142,7 +147,10 @@ fn is_of_task(ctx: &Ctx<'_>, vote: Option<u64>, name: &str) -> bool {
 
 /// The one among some visits that has approved with a vote.
 fn approver<'c>(ctx: &Ctx<'_>, visits: &[&'c Visit], vote: Option<u64>) -> Option<&'c Visit> {
-    let has_it = |it: &&Visit| it.decided.iter().any(|it| Some(it.revision) == vote);
+    let has_it = |it: &&Visit| {
+        it.decided.iter().any(|it| Some(it.revision) == vote)
+            || (!it.called.is_empty() && Some(it.gave) == vote)
+    };
     let approves = |visit: &&Visit| {
         interrupted::has_approved(ctx, visit)
             && !visit.decided.iter().any(|it| said::is_hers(ctx, it))

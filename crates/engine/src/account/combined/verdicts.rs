@@ -279,8 +279,7 @@ fn is_deputy(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
             && is_owed(ctx, it, name)
             && !can_approve(ctx.model.definition(), Point::Out(it.element), Some(visit.element))
     };
-    visit.done.is_some()
-        && interrupted::has_approved(ctx, visit)
+    interrupted::has_approved(ctx, visit)
         && !ctx.state().visits_that_stand().iter().any(|it| follows(it.1))
 }
 
@@ -311,10 +310,18 @@ fn is_set_on_way(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
 
 pub(super) fn sets(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     let answer = ctx.state().effects().get((visit.element, visit.number));
+    // The answer of a call also has what that has only been given.
+    let is_own = |there: &Ctx<'_>| {
+        let mut visits = there.state().visits_that_stand().into_iter();
+        there.state().has_changed_since_start(name)
+            || visits.any(|(_, it)| sets(there, it, name) || is_asked(there, it, name))
+    };
+    let is_given_back =
+        || visit.called.last().is_some_and(|it| called::inside(ctx, *it, is_own) == Some(false));
     visit.left > 0
         && !binds(ctx, visit.element, name)
         && (model::results(ctx.element(visit.element)).any(|it| it == name)
-            || answer.is_some_and(|it| it.answered.contains(name)))
+            || (answer.is_some_and(|it| it.answered.contains(name)) && !is_given_back()))
 }
 
 /// The says that make a variable for a branch: the last on its way, and those of the branches and runs that have come

@@ -1,0 +1,124 @@
+//! What stops a request in one process stops it if a part of that lies in a call.
+
+use crate::one_account::Family;
+use crate::owed_people::says;
+
+const PAY: &str = "job pay pays=true -> e\nend e outcome=paid";
+const NO: &str = "end no outcome=no rejected";
+const HOUR: &str = "wait 3600000";
+const VERDICT: &str = "<userTask id='a' quorate:assignee='ann'><extensionElements><quorate:approval/>\
+    <quorate:verdict variable='ok'/></extensionElements></userTask>";
+
+/// The incidents of the family, or else where the caller is. Commands with `[c]` are for the called instance.
+fn after(caller: &str, called: &str, commands: &str) -> String {
+    let call = "<callActivity id='c'><extensionElements><zeebe:calledElement processId='child' \
+        propagateAllChildVariables='true'/></extensionElements></callActivity>\nflow c";
+    let caller = format!("start s -> {}\n{PAY}", caller.replace("CALL", call));
+    let mut family = Family::of(&caller, &format!("start s -> {called}\nend e outcome=done"));
+    family.members[0].may_stop = true;
+    for command in format!("start by=ines $amount=100 {commands}").split("; ") {
+        let printed = match command.strip_prefix("[c] ") {
+            Some(own) => family.child(own),
+            None => family.caller(command),
+        };
+        assert!(!printed.starts_with('!'), "{command}: {printed}");
+    }
+    let mut incidents = family.members.iter().flat_map(|it| it.instance.incidents().values());
+    incidents.next().map_or_else(|| family.state(), |it| it.message.clone())
+}
+
+#[test]
+fn a_timeout_or_a_word_needs_somebody_in_the_call_that_it_leads_to() {
+    let guard = "a\nuser a who=ann +guarded=amount +words=escalate";
+    for (caller, act) in [
+        (format!("{guard} -> pay\nboundary t on=a duration=PT1H -> c\nCALL -> pay"), HOUR),
+        (
+            format!(
+                "{guard} -> x\nxor x -> c [= decision = \"escalate\"], pay default\nCALL -> pay"
+            ),
+            "complete a user=ann decision=escalate",
+        ),
+    ] {
+        for nobody in ["who=ines +onSelf=skip", "who.users==boss +onEmpty=pass"] {
+            let found = after(&caller, &format!("d\nuser d {nobody} -> e"), &format!("; {act}"));
+            says(&found, "has led to c, and nobody was asked there");
+        }
+        let acts = format!("; {act}; [c] complete d user=dora");
+        assert_eq!(after(&caller, "d\nuser d who=dora -> e", &acts), "pay");
+    }
+}
+
+#[test]
+fn so_does_a_word_that_comes_out_of_a_call() {
+    let caller = "c\nCALL -> x\nxor x -> d [= decision = \"escalate\"], pay default\nuser d who=ines +onSelf=skip -> pay";
+    let called = "a\nuser a who=ann +guarded=amount +words=escalate -> e";
+    says(
+        &after(caller, called, "; [c] complete a user=ann decision=escalate"),
+        "the word at c has led to d",
+    );
+    assert_eq!(after(caller, called, "; [c] complete a user=ann"), "pay");
+}
+
+#[test]
+fn a_guard_behind_a_message_is_owed_in_the_next_call() {
+    let caller = "c\nCALL -> b\nuser b who=bob +onReject=initiator -> pay";
+    let called = "a\nuser a who=ann +guarded=amount -> e\nboundary m on=a message=audit -> g
+        user g who=gil +guarded=amount +onReject=initiator -> e";
+    let approved = "[c] complete g user=gil; complete b user=bob decision=reject";
+    for (first, change, wanted) in [
+        (approved, "", "b"),
+        (approved, "$amount=500", "g was to be asked again"),
+        ("[c] complete g user=gil decision=reject", "", "g was to be asked again"),
+        ("[c] return g user=gil to=initiator", "", "g was to be asked again"),
+    ] {
+        let acts = format!(
+            "; [c] message m name=audit; {first}; complete s user=ines {change}; [c] complete a user=ann"
+        );
+        let found = after(caller, called, &acts);
+        assert!(found == wanted || (wanted.len() > 1 && found.contains(wanted)), "{acts}: {found}");
+    }
+}
+
+#[test]
+fn a_rework_in_a_call_does_not_write_over_a_reject() {
+    let caller =
+        format!("a\n{VERDICT}\nflow a -> x\nxor x -> pay [= ok = true], c default\nCALL -> x");
+    let acts = "; complete a user=ann decision=reject; [c] complete fix user=ines $ok=true";
+    says(
+        &after(&caller, "fix\nuser fix assignee=ines -> e", acts),
+        "has replaced the refusal of a",
+    );
+}
+
+#[test]
+fn no_call_brings_back_the_verdict_of_a_task_that_has_timed_out() {
+    let task = format!("a\n{VERDICT}\nflow a -> c\nboundary t on=a duration=PT1H -> c");
+    let lines = |next: &str| format!("xor x -> {next} [= ok = true], no default\n{NO}");
+    for (act, wanted) in [(HOUR, "rejected"), ("complete a user=ann", "pay")] {
+        let caller = format!("{task}\nCALL -> x\n{}", lines("pay"));
+        let acts = format!("$ok=true; {act}; [c] complete k user=kim");
+        says(&after(&caller, "k\nuser k assignee=kim -> e", &acts), wanted);
+        let (caller, called) = (format!("{task}\nCALL -> pay"), format!("x\n{}", lines("e")));
+        says(&after(&caller, &called, &format!("$ok=true; {act}")), wanted);
+    }
+}
+
+#[test]
+fn a_missing_answer_leaves_out_no_guard_of_a_call() {
+    let caller = "a\nuser a who=ann -> c\nboundary t on=a duration=PT1H -> c\nCALL -> pay";
+    let called =
+        "x\nxor x -> g [= decision = \"approve\"], e default\nuser g who=cfo +guarded=amount -> e";
+    says(
+        &after(caller, called, &format!("; {HOUR}")),
+        "have left out g only because decision has no answer",
+    );
+}
+
+#[test]
+fn another_word_for_yes_leaves_out_no_called_approver() {
+    let caller =
+        "a\nuser a who=ann -> x\nxor x -> c [= decision = \"agree\"], pay default\nCALL -> pay";
+    let act = "; complete a user=ann decision=ok";
+    says(&after(caller, "b\nuser b who=bob -> e", act), "they ask for another word for yes");
+    assert_eq!(after(caller, "b\nuser b assignee=bob -> e", act), "pay");
+}
