@@ -80,12 +80,6 @@ pub(crate) fn prepare(
         (false, true) => own.clone(),
         (false, false) => Variables::new(),
     };
-    // It gets the verdicts that lines here would read.
-    for name in ctx.model.verdicts() {
-        if let Some(value) = variables.get_mut(name.as_str()) {
-            *value = evaluate::read(ctx, branch, name).unwrap_or_default();
-        }
-    }
     variables.extend(evaluate::mappings_over(ctx, own, &call.own.inputs).map_err(failed)?);
     variables.extend(io_mapping::evaluated(ctx, branch, &call.inputs).map_err(failed)?);
     let definition = DefinitionRef { key: key.as_str().into(), version };

@@ -130,12 +130,8 @@ fn repeated(why: Option<&Automatic>) -> Option<Option<(ElementIndex, u32)>> {
 /// True for a node that belongs to the initiator. What is done there is the request, not an
 /// approval.
 pub(crate) fn is_submission(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    let task = match &ctx.element(element).kind {
-        ElementKind::UserTask(task) => task,
-        ElementKind::CallActivity(_) => return false,
-        // This is the start event, opened as a task.
-        _ => return true,
-    };
+    // This is the start event, opened as a task.
+    let ElementKind::UserTask(task) = &ctx.element(element).kind else { return true };
     let participants = &task.rules().participants;
     if !participants.is_empty() {
         return participants.iter().all(|participant| participant.who == Who::Initiator);

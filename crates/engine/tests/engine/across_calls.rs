@@ -93,13 +93,10 @@ fn a_rework_in_a_call_does_not_write_over_a_reject() {
 #[test]
 fn no_call_brings_back_the_verdict_of_a_task_that_has_timed_out() {
     let task = format!("a\n{VERDICT}\nflow a -> c\nboundary t on=a duration=PT1H -> c");
-    let lines = |next: &str| format!("xor x -> {next} [= ok = true], no default\n{NO}");
     for (act, wanted) in [(HOUR, "rejected"), ("complete a user=ann", "pay")] {
-        let caller = format!("{task}\nCALL -> x\n{}", lines("pay"));
+        let caller = format!("{task}\nCALL -> x\nxor x -> pay [= ok = true], no default\n{NO}");
         let acts = format!("$ok=true; {act}; [c] complete k user=kim");
         says(&after(&caller, "k\nuser k assignee=kim -> e", &acts), wanted);
-        let (caller, called) = (format!("{task}\nCALL -> pay"), format!("x\n{}", lines("e")));
-        says(&after(&caller, &called, &format!("$ok=true; {act}")), wanted);
     }
 }
 
@@ -121,4 +118,29 @@ fn another_word_for_yes_leaves_out_no_called_approver() {
     let act = "; complete a user=ann decision=ok";
     says(&after(caller, "b\nuser b who=bob -> e", act), "they ask for another word for yes");
     assert_eq!(after(caller, "b\nuser b assignee=bob -> e", act), "pay");
+    let above = "x\nxor x -> b [= amount > 500], e default\nuser b who=bob -> e";
+    assert_eq!(after(caller, above, act), "pay");
+}
+
+#[test]
+fn a_call_that_only_sends_a_mail_hears_no_appeal() {
+    let caller =
+        "a\nuser a who=ann +guarded=amount -> x\nxor x -> c [= decision = \"reject\"], pay default
+        CALL -> d\nuser d who=ines +onSelf=skip -> pay";
+    let acts = "; complete a user=ann decision=reject; [c] complete-job mail";
+    says(&after(caller, "mail\njob mail -> e", acts), "has led to d, and nobody was asked there");
+}
+
+#[test]
+fn a_call_is_a_deputy_only_if_all_in_it_agree() {
+    let caller = format!(
+        "a\n{VERDICT}\nflow a -> x\nboundary t on=a duration=PT1H -> c\nCALL -> x
+        xor x -> pay [= ok = true], no default\n{NO}"
+    );
+    let called =
+        "k\nuser k assignee=kim -> d\nuser d who=dora -> e\nboundary t on=d duration=PT1H -> e";
+    for (act, wanted) in [("complete d user=dora", "pay"), (HOUR, "rejected no")] {
+        let acts = format!("$ok=true; {HOUR}; [c] complete k user=kim; [c] {act}");
+        assert_eq!(after(&caller, called, &acts), wanted);
+    }
 }

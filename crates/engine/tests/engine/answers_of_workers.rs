@@ -443,3 +443,15 @@ fn a_guard_corrects_the_amount_behind_an_answer_that_has_left_out_nobody() {
         }
     }
 }
+
+#[test]
+fn a_payment_is_not_tried_again_above_the_limit_of_its_gateway() {
+    let text = "start s -> pay\nboundary failed on=pay error=E -> x\nxor x -> r [= amount < 1000], e default
+        user r who=rob +guarded=amount -> y\nxor y -> e [= decision = \"reject\"], pay default
+        job pay pays=true -> e\nend e";
+    for (amount, wanted) in [(900, "pay"), (9000, "completed e")] {
+        let mut family = Family::start(text, IDLE);
+        family.caller(&format!("error pay code=E; complete r user=rob $amount={amount}"));
+        assert_eq!(family.state(), wanted);
+    }
+}

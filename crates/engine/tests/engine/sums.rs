@@ -89,7 +89,11 @@ fn a_sum_stays_if_the_new_walk_would_not_make_it_again() {
     );
     let used_up = "<task id='k'><extensionElements><zeebe:ioMapping><zeebe:output source='= amount + extra' target='amount'/>\
         <zeebe:output source='= 0' target='extra'/></zeebe:ioMapping></extensionElements></task>\nflow k -> b";
-    for steps in [by_flag, by_index, late_fee, by_race, used_up.into()] {
+    let two_timers = late_fee.replace(
+        "kim -> b",
+        "kim -> l\nuser l who=law -> b\nboundary later on=l duration=PT1H -> t",
+    );
+    for steps in [by_flag, by_index, late_fee, two_timers, by_race, used_up.into()] {
         let mut family = started(&steps, "$has_fee=false $i=0 $fees=[10] $extra=10");
         family.caller(&format!("wait 3600000; {AGAIN}"));
         assert_eq!(value(&family, "amount"), "110", "{steps}");
@@ -135,4 +139,11 @@ fn a_count_with_a_limit_goes_on() {
         started(&script("k", "level", "min([level + 1, top])", "b"), "$level=0 $top=2");
     family.caller(&format!("{AGAIN}; complete a user=max"));
     assert_eq!(value(&family, "level"), "2");
+}
+
+#[test]
+fn a_fee_of_one_is_no_count() {
+    let mut family = started(&script("k", "amount", "amount + extra", "b"), "$extra=1");
+    family.caller(&format!("{AGAIN}; complete a user=max"));
+    assert_eq!(value(&family, "amount"), "101");
 }

@@ -138,7 +138,9 @@ impl LeftOut {
         let is_still_to_go_out = |element: &ElementIndex| {
             has_effect(ctx.element(*element))
                 && later.iter().all(|it| it.element != *element || it.left == 0)
-                && (to_come.contains(element) || ctx.state().visits(*element) == 0)
+                && (to_come.contains(element)
+                    || ctx.state().visits(*element) == 0
+                    || calls::leads_to_payment(ctx, *element))
                 && !calls::has_no_work(ctx, *element)
         };
         let refuses = near.iter().any(is_refusal)

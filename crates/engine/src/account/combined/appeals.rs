@@ -90,7 +90,8 @@ fn lines_that_escalate(ctx: &Ctx<'_>, said: Spot, to: &Visit) -> Option<Spot> {
         (said.index..state.branch(said.branch).path.len()).map(|index| Spot { index, ..said });
     let asks = weight::asks_instead(ctx, visit.element, &word).contains(&to.element);
     later.find(reads).filter(|_| {
-        asks && !is_heard(ctx, visit.element, to) && !people::is_submission(ctx, to.element)
+        asks && !is_heard(ctx, visit.element, to)
+            && (!to.called.is_empty() || !people::is_submission(ctx, to.element))
     })
 }
 

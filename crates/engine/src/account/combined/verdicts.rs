@@ -272,14 +272,21 @@ pub(super) fn is_forgotten(ctx: &Ctx<'_>, vote: Option<u64>) -> bool {
     vote.is_some_and(|it| ctx.state().account().waived_at(DebtKind::Decision, it).is_some())
 }
 
-/// True for a task that has approved behind one which an event has ended, and that would not have followed anyway.
+/// True for a task or call that has approved behind one which an event has ended, and that would not have followed anyway.
 fn is_deputy(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     let follows = |it: &Visit| {
         it.gave < visit.gave
             && is_owed(ctx, it, name)
             && !can_approve(ctx.model.definition(), Point::Out(it.element), Some(visit.element))
     };
+    let all_agree = |there: &Ctx<'_>| {
+        let mut visits = there.state().visits_that_stand().into_iter().map(|it| it.1);
+        visits.all(|it| {
+            !choices::is_asking(there.element(it.element)) || interrupted::has_approved(there, it)
+        })
+    };
     interrupted::has_approved(ctx, visit)
+        && visit.called.iter().all(|it| called::inside(ctx, *it, all_agree) == Some(true))
         && !ctx.state().visits_that_stand().iter().any(|it| follows(it.1))
 }
 

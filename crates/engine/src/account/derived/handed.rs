@@ -18,18 +18,22 @@ impl Walk<'_, '_> {
             ctx.model.collection_of(element) == Some(name)
                 || !calls::handed(ctx.model, element, name).is_empty()
         };
-        // A worker may read anything. What people only see there outdates nothing, as at a task.
-        let may_use = |name: &str| {
-            ctx.model.collection_of(element) == Some(name)
+        // A worker may read anything. An old answer that people only see there outdates nothing, as at a task.
+        let may_use = |name: &str, stale: &Stale| {
+            stale.is_known()
+                || ctx.model.collection_of(element) == Some(name)
                 || choices::concerns(ctx, element, name, false)
                 || !calls::has_no_work(ctx, element)
         };
         // A guard on a local variable also covers its source, which is judged by itself.
-        let matters = |name: &str| {
-            calls::is_named_below(ctx, element, name) || (!then.contains_key(name) && may_use(name))
+        let matters = |name: &str, stale: &Stale| {
+            calls::is_named_below(ctx, element, name)
+                || (!then.contains_key(name) && may_use(name, stale))
         };
         let taken = self.values.differing(ctx.state(), step.spot.branch).filter(|(name, it)| {
-            is_taken(name) && (!it.is_known() || now.get(*name) != then.get(*name)) && matters(name)
+            is_taken(name)
+                && (!it.is_known() || now.get(*name) != then.get(*name))
+                && matters(name, it)
         });
         taken.map(|it| it.1.clone()).collect()
     }

@@ -7,7 +7,7 @@ use expr::{Decimal, Value};
 
 use super::{Earlier, before};
 use crate::account::lost_events::is_sent;
-use crate::account::{Point, called, calls, can_reach, levels};
+use crate::account::{Point, called, calls, levels, reach_until};
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
 use crate::instance::{DECISION, Holder, Instance, OUTCOME_VARIABLES, Visit};
@@ -30,9 +30,7 @@ pub(super) fn of(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier 
         let steps = Vec::from_iter(undone.iter().copied().filter(adds));
         let Some(last) = steps.iter().map(|it| it.gave).max() else { return false };
         let now = ctx.state().held_by(*holder).and_then(|it| it.get(name));
-        // A guarded amount may have a fee of 1.
-        let is_count =
-            has_counted(then, now, steps.len()) && !ctx.model.guarded().contains(&**name);
+        let is_count = has_counted(then, now, steps.len()) && !may_add_ones(ctx, name);
         let sum = Sum { steps, way: undone.iter().copied().filter(|it| it.gave <= last).collect() };
         let goes_back = !is_count && sum.comes_again(ctx, to) && !sum.records_work(ctx, name);
         sums.extend(goes_back.then_some(sum));
@@ -70,30 +68,32 @@ fn has_counted(then: &Value, now: Option<&Value>, steps: usize) -> bool {
     (1..=steps).any(|it| moves.contains(&Some(Decimal::from(it))))
 }
 
+/// True if the formulas of a variable read another that may have given them a 1, such as the item of a run.
+fn may_add_ones(ctx: &Ctx<'_>, name: &str) -> bool {
+    let read = ctx.model.building_on(name).into_iter().flat_map(|it| ctx.model.read_by(it.1));
+    read.filter(|it| &***it != name).any(|it| {
+        let value = ctx.state().variable(Instance::ROOT_BRANCH, it);
+        value.is_none_or(|it| matches!(it, Value::List(_)) || *it == Value::from(1_i64))
+    })
+}
+
 impl Sum<'_> {
     /// False if the walk from a node does not lead to a step, or only by a no or an event that has happened once.
     fn comes_again(&self, ctx: &Ctx<'_>, to: ElementIndex) -> bool {
-        let is_event = |at: &ElementIndex| match &ctx.element(*at).kind {
+        let is_event = |at: Point| match &ctx.element(at.element()).kind {
             ElementKind::CatchEvent(catch) => is_sent(&catch.triggers),
             ElementKind::BoundaryEvent { .. }
             | ElementKind::ReceiveTask { .. }
             | ElementKind::EventBasedGateway { .. } => true,
-            _ => ctx.model.start_of_event_sub_process(*at).is_some(),
+            _ => ctx.model.start_of_event_sub_process(at.element()).is_some(),
         };
-        let mut events = Vec::from_iter(self.way.iter().map(|it| it.element).filter(is_event));
-        events.sort_unstable();
-        events.dedup();
-        let mut walls = events.into_iter().map(Some).chain([None]);
+        let ahead = reach_until(ctx.model.definition(), [Point::In(to)], is_event);
         let follows_yes = |step: &&Visit| {
             let decided =
                 self.way.iter().filter(|it| it.gave <= step.gave && levels::is_decided(it));
             decided.max_by_key(|it| it.gave).is_none_or(|it| levels::has_said_yes(ctx, it))
         };
-        self.steps.iter().all(follows_yes)
-            && walls.all(|wall| {
-                let ahead = can_reach(ctx.model.definition(), [Point::In(to)], wall);
-                self.steps.iter().all(|it| ahead.contains(&Point::In(it.element)))
-            })
+        self.steps.iter().all(|it| ahead.contains(&Point::In(it.element)) && follows_yes(it))
     }
 
     /// What is added up behind a payment records that. So it does behind other work, unless a guard names it.
