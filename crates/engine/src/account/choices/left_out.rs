@@ -1,6 +1,5 @@
 //! Whom a choice has left out, and whether a change concerns them.
 
-use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -134,17 +133,8 @@ impl LeftOut {
             matches!(&ctx.element(*it).kind, ElementKind::EndEvent(end) if end.rejected)
                 || way::fails(definition, *it)
         };
-        let to_come = LazyCell::new(|| way::still_to_come(definition, taken));
-        let is_still_to_go_out = |element: &ElementIndex| {
-            has_effect(ctx.element(*element))
-                && later.iter().all(|it| it.element != *element || it.left == 0)
-                && (to_come.contains(element)
-                    || ctx.state().visits(*element) == 0
-                    || calls::leads_to_payment(ctx, *element))
-                && !calls::has_no_work(ctx, *element)
-        };
         let refuses = near.iter().any(is_refusal)
-            || own.difference(&other).any(is_still_to_go_out)
+            || own.difference(&other).any(|it| is_still_to_go_out(ctx, *it, taken, &later))
             || far
                 .iter()
                 .any(|it| is_refusal(it) && is_behind_line(ctx, *it, |it| reads_result(ctx, it)));
@@ -222,6 +212,22 @@ impl LeftOut {
                 && (made.iter().any(|it| is_guarded(ctx, it))
                     || calls::is_guarded_by_callers(ctx, name)))
     }
+}
+
+/// True for work that none of the later visits has done. Earlier work to which only an optional line leads back from these
+/// places counts only if it pays.
+fn is_still_to_go_out(
+    ctx: &Ctx<'_>,
+    work: ElementIndex,
+    taken: &[Point],
+    later: &[&Visit],
+) -> bool {
+    has_effect(ctx.element(work))
+        && later.iter().all(|it| it.element != work || it.left == 0)
+        && !calls::has_no_work(ctx, work)
+        && (ctx.state().visits(work) == 0
+            || calls::leads_to_payment(ctx, work)
+            || way::still_to_come(ctx.model.definition(), taken).contains(&work))
 }
 
 /// True if one of these nodes guards what one of some steps computes, or what is made of that.
