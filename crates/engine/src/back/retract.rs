@@ -264,7 +264,7 @@ fn carry_out(
     let visits = undone.iter().map(|it| it.visit(ctx.state()));
     let flags = match plan {
         Some(_) => take_back_results::own_counts(ctx, visit),
-        None => take_back_results::flags(ctx, visits, (BackKind::Retract, element)),
+        None => take_back_results::flags(ctx, visits, (BackKind::Retract, element), true),
     };
     let went = WentBack {
         kind: BackKind::Retract,

@@ -99,7 +99,9 @@ fn take_back_way(ctx: &mut Ctx<'_>, (branch, node): (LocalId, ElementIndex), pla
     let grants = is_refused.then(|| take_back_results::refused_grants(ctx, &between, node));
     let results = match ctx.state().account().went_back_by_itself() {
         true => take_back_results::of(ctx, between.into_iter(), &[]),
-        false => take_back_results::flags(ctx, between.into_iter(), (BackKind::Return, node)),
+        false => {
+            take_back_results::flags(ctx, between.into_iter(), (BackKind::Return, node), false)
+        }
     };
     [results].into_iter().chain(grants).for_each(|it| it.give(ctx, &[]));
 }

@@ -60,11 +60,13 @@ pub(super) fn of<'v>(
 }
 
 /// The same when a person goes back to a node. Then results stay, but for the flags, the sums, the counts of approvals,
-/// what would spare that node, and what was set for a later stage. A loop goes back as a whole.
+/// what would spare that node, and what was set for a later stage. A loop goes back as a whole. Unless the node is
+/// `begun_anew`, what it has added stays: it is decided already, or is a call that opens again further in.
 pub(super) fn flags<'v>(
     ctx: &'v Ctx<'_>,
     undone: impl Iterator<Item = &'v Visit>,
     (kind, to): (BackKind, ElementIndex),
+    begun_anew: bool,
 ) -> GivenBack {
     let undone = straight_back::with_kept_ways(ctx.state(), undone);
     let mut values = before(ctx, &undone);
@@ -72,7 +74,9 @@ pub(super) fn flags<'v>(
     values.extend(before_flags(ctx, &undone, to));
     values.extend(before_reuse(ctx, &undone));
     values.extend(counts::without(ctx, &undone));
-    let mut rewound = sums::of(ctx, &undone, to);
+    let own = undone.iter().filter(|it| it.element == to && !begun_anew).map(|it| it.gave).min();
+    let repeated = Vec::from_iter(undone.iter().copied().filter(|it| Some(it.gave) != own));
+    let mut rewound = sums::of(ctx, &repeated, to);
     rewound.extend(rewind::of(ctx, &undone, kind == BackKind::Retract));
     rewound.extend(rewind::grants(ctx, &undone, to));
     values.extend(rewound.clone());

@@ -147,3 +147,30 @@ fn a_fee_of_one_is_no_count() {
     family.caller(&format!("{AGAIN}; complete a user=max"));
     assert_eq!(value(&family, "amount"), "101");
 }
+
+#[test]
+fn a_return_into_a_call_neither_loses_its_fee_nor_adds_it_again() {
+    let fee = |next| script("k", "amount", "amount + 10", next);
+    let caller = format!(
+        "start s -> c\nCALL\nflow c -> t\n{}\n{GUARD}",
+        script("t", "amount", "amount + 5", "b")
+    );
+    for called in [
+        format!("start s -> k\n{}\nuser y who=yan -> e\nend e", fee("y")),
+        format!("start s -> y\nuser y who=yan -> k\n{}\nend e", fee("e")),
+    ] {
+        for back in ["y", "c", "y resubmit=straight_back"] {
+            for change in ["", "$note=1"] {
+                let mut family = Family::start(&caller, &called);
+                family.child("complete y user=yan");
+                family.caller(&format!("return b user=bob to={back}"));
+                family.child(&format!("complete y user=yan {change}"));
+                assert_eq!(
+                    [family.state(), value(&family, "amount")],
+                    ["b", "115"],
+                    "{called}\n{back} {change}"
+                );
+            }
+        }
+    }
+}
