@@ -340,12 +340,8 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
         Some(_) => take_back_results::own_counts(ctx, back.to.spot.visit(ctx.state())),
         None => {
             let undone = undone.map(|it| it.visit(ctx.state()));
-            take_back_results::flags(
-                ctx,
-                undone,
-                (BackKind::Return, back.to.element),
-                back.to.inside.is_none(),
-            )
+            let to = (BackKind::Return, back.to.element);
+            take_back_results::flags(ctx, undone, to, back.to.inside.is_none())
         }
     };
     if let Some(item) = back.item {
