@@ -20,7 +20,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
-use crate::instance::{DECISION, Doer, OUTCOME_VARIABLES, Visit};
+use crate::instance::{DECISION, Doer, Visit};
 
 impl Walk<'_, '_> {
     /// The answer of a worker, which may depend on all that it saw.
@@ -183,7 +183,7 @@ impl Walk<'_, '_> {
     }
 
     /// The variables that a step of unknown results may have set: those that it did set, those that had no
-    /// value, and those that had only a constant of the file. Fields of the form are for people, and outcomes for calls.
+    /// value, and those that had only a constant of the file. Fields of the form are for people.
     pub(super) fn may_have_set(&mut self, step: Step<'_>, cause: &Stale) -> Vec<Made> {
         let (ctx, state, branch) = (self.ctx, self.ctx.state(), step.spot.branch);
         self.lost.get_or_insert_with(|| cause.clone());
@@ -200,7 +200,6 @@ impl Walk<'_, '_> {
                 None => state.variable(branch, name).is_none(),
             };
             ![DECISION, DECISIONS].contains(name)
-                && !OUTCOME_VARIABLES.contains(name)
                 && !self.changed.contains(*name)
                 && !self.values.has(name)
                 && ctx.model.field(name).is_none()
