@@ -304,7 +304,7 @@ pub(super) fn asks_before_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool 
 
 fn approves_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let is_marked = |it: &Element| is_asking(it) && !way::is_unmarked(it);
-    (is_approver(ctx, element) || calls::always_passes(ctx, element, is_marked))
+    (is_approver(ctx, element) || calls::always_comes_to(ctx, element, is_marked))
         && calls::has_payment_behind(ctx, element)
 }
 

@@ -488,7 +488,7 @@ fn lack_in_call(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> Option<Lack> {
             let below = lack_in_call(there, visit, is_paid).filter(|it| stays(visit.gave, it));
             by_event.max(below).max(terminates.then(|| lack_at(&WHOLE)).flatten())
         };
-        way.iter().filter_map(left).max().filter(|_| !called::is_rejected(there))
+        if called::is_rejected(there) { None } else { way.iter().filter_map(left).max() }
     };
     called::inside(ctx, *visit.called.last()?, read)?
 }

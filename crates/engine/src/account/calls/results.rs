@@ -165,7 +165,7 @@ pub(crate) fn has_below(
 }
 
 /// True if the process that an element calls can't approve without such an element.
-pub(crate) fn always_passes(
+pub(crate) fn always_comes_to(
     ctx: &Ctx<'_>,
     call: ElementIndex,
     is_such: fn(&Element) -> bool,

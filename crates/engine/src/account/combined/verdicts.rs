@@ -317,7 +317,7 @@ fn is_set_on_way(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
 
 pub(super) fn sets(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
     let answer = ctx.state().effects().get((visit.element, visit.number));
-    // The answer of a call also has what that has only been given.
+    // A call also hands back variables that it has not touched.
     let is_own = |there: &Ctx<'_>| {
         let mut visits = there.state().visits_that_stand().into_iter();
         there.state().has_changed_since_start(name)
