@@ -152,6 +152,7 @@ const APPROVALS: Record<string, string> = {
   'rule-doubtful': '规则{}用到了不存在的名称、不适用于这个流程，或者会拦住未必是付款的环节。',
   'company-rule-escaped': '公司规则{}适用于这个流程，新版本去掉了它所依据的字段或付款环节。',
   'payment-invalid': '`pays` 写在了不做事的元素上，或者 `paysFor`、`paysPart` 所在的环节不是付款，或它们的写法有误。',
+  'call-without-data': '这个调用活动没有向被调用的流程传入任何变量，那里的人看不到之后要支付的内容。',
   'second-payment': '前面已有付款时，这笔付款可能被拦下。如果它支付的是另一笔款项，请用 `paysPart` 写明。',
   'number-rule-invalid':
     '单号规则有误：请以`{seq:4}`这样的流水号结尾，前面只用文字、数字、`- _ . / #`和`{yyyy}`、`{yy}`、`{MM}`、`{dd}`。',

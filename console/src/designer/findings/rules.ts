@@ -195,6 +195,10 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
     'Only a step that pays can name its instalments or its part, and a part is no formula.',
     '只有付款环节才能设置分期付款或款项，款项也不能是公式。',
   ),
+  'call-without-data': t(
+    'It hands no data to the process that it calls, so nobody there sees what is paid later.',
+    '它没有向被调用的流程传入任何数据，那里的人看不到之后要支付的内容。',
+  ),
   'second-payment': ({ process, elements: [first] }) =>
     t(
       `It can stop after ${quoted(stepName(process, first))} has paid. If it pays for something else, name its part under Payment, such as “balance”.`,

@@ -41,9 +41,9 @@ pub(crate) use own_values::{in_caller, inputs, outputs};
 pub(super) use recalculated::recalculated;
 use results::is_any_reached;
 pub(crate) use results::{
-    always_comes_to, computed, computes, has_below, has_guards, has_guards_below, has_no_work,
-    has_payment_behind, has_rules, is_any_caller, is_named_by_called, is_named_by_callers,
-    is_payment_in, keeps, leads_to_payment, made_of, records_work,
+    computed, computes, has_below, has_guards, has_guards_below, has_no_work, has_payment_behind,
+    has_rules, is_any_caller, is_named_by_called, is_named_by_callers, is_payment_in, keeps,
+    leads_to_payment, made_of, records_work,
 };
 pub(super) use thresholds::{turns_below, would_ask_others};
 pub(super) use unasked::is_guarded_by_callers;

@@ -58,9 +58,9 @@ fn of_turned_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>
     let changed = rests::changed(state, branch, visit.gave, 0);
     let then = changed.iter().map(|it| (it.name.clone(), it.old().cloned().unwrap_or(Value::Null)));
     let skips = |values: &Variables| {
-        evaluate::value_with(ctx, branch, skip, values).ok() == Some(Value::Bool(true))
+        evaluate::value_with(ctx, branch, skip, values).ok().map(|it| it == Value::Bool(true))
     };
-    if skips(&Variables::new()) || !skips(&then.collect()) {
+    if skips(&Variables::new()) == Some(true) || skips(&then.collect()) == Some(false) {
         return Vec::new();
     }
     changed.into_iter().map(|it| it.name).filter(|it| rests::guards(ctx, node, it)).collect()
@@ -304,7 +304,7 @@ pub(super) fn asks_before_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool 
 
 fn approves_payment(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let is_marked = |it: &Element| is_asking(it) && !way::is_unmarked(it);
-    (is_approver(ctx, element) || calls::always_comes_to(ctx, element, is_marked))
+    (is_approver(ctx, element) || calls::has_below(ctx, ctx.model, element, is_marked))
         && calls::has_payment_behind(ctx, element)
 }
 

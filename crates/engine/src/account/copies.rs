@@ -14,7 +14,7 @@ use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::fields::calculate;
 use crate::event::DebtKind;
-use crate::instance::{Change, Holder, Instance, Visit, kept};
+use crate::instance::{Change, Holder, Instance, Visit, kept, stands_for};
 use crate::key::LocalId;
 use crate::model::{self, Model};
 
@@ -168,8 +168,8 @@ fn values(state: &Instance, (levels, name): Local<'_>) -> [Option<Value>; 2] {
     let (spot, inside) = levels[0];
     let (own, value) = (Holder::Branch(spot.branch), |it| state.held_by(it)?.get(name).map(kept));
     let changes = state.account().changes_since(derived::entered_at(state, spot));
-    let mut first = changes.filter(|it| it.holder == own).flat_map(|it| &it.before);
-    let first = first.find_map(|it| it.1.clone().filter(|_| &*it.0 == name));
+    let first = changes.filter(|it| it.holder == own).flat_map(|it| &it.before);
+    let first = first.filter(|it| &*it.0 == name).find_map(|it| it.1.as_ref().map(kept));
     [first.or_else(|| value(own)), state.holder_around(inside, name).and_then(value)]
 }
 
@@ -332,7 +332,7 @@ pub(super) fn changed_and_gone(ctx: &Ctx<'_>, spot: Spot, since: u64) -> Variabl
     let found = gone.filter_map(|(name, before)| {
         let mut outer = locals::handed_on(ctx.model, element, name);
         let now = outer.find_map(|it| state.variable(spot.branch, it))?;
-        (*before.as_ref()? != kept(now)).then(|| (name.clone(), now.clone()))
+        (!stands_for(before.as_ref()?, now)).then(|| (name.clone(), now.clone()))
     });
     found.collect()
 }

@@ -15,7 +15,7 @@ use super::{Entry, Point, calls, choices, rests, still_to_come, waivers};
 use crate::approval::earlier_call::{self, same_node};
 use crate::ctx::Ctx;
 use crate::event::{Automatic, DebtKind};
-use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES, Visit, kept};
+use crate::instance::{DECISION, Instance, OUTCOME_VARIABLES, Visit, stands_for};
 use crate::key::Key;
 
 /// The debts for such guards. That for the guards of another process lies at the start.
@@ -212,12 +212,12 @@ fn changed(ctx: &Ctx<'_>, there: &Ctx<'_>, at: u64) -> Vec<String> {
     let since = rests::changed(there.state(), Instance::ROOT_BRANCH, at, 0);
     let differs = |name: &Arc<str>, value: &Value| {
         let approved = match since.iter().find(|it| it.name == *name) {
-            Some(change) => change.old().cloned(),
-            None => then.get(name).map(kept),
+            Some(change) => change.old(),
+            None => then.get(name),
         };
         let is_expected =
             there.model.guarded().contains(&**name) || rests::is_field_of_start(there.model, name);
-        (approved.is_some() || is_expected) && approved.unwrap_or(Value::Null) != kept(value)
+        (approved.is_some() || is_expected) && !stands_for(approved.unwrap_or(&Value::Null), value)
     };
     let names = now.iter().filter(|it| !is_word(it.0) && differs(it.0, it.1));
     names.map(|it| it.0.to_string()).collect()

@@ -464,14 +464,14 @@ enum Lack {
     Overruling,
 }
 
-/// What an instance that a visit has called lacks, or one below it.
-fn lack_in_call(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> Option<Lack> {
+/// What an instance that a visit has called lacks, or one below it, with the id of that node.
+fn lack_in_call(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> Option<(Lack, String)> {
     let read = |there: &Ctx<'_>| {
         let state = there.state();
         let way = way::current(there.model.definition(), state, None);
         let lack = |node| match is_paid && has_lost_final_refusal(there, node) {
-            true => Lack::Overruling,
-            false => Lack::Answer,
+            true => (Lack::Overruling, there.element(node).id.clone()),
+            false => (Lack::Answer, there.element(node).id.clone()),
         };
         let lack_at =
             |it: &Interrupted<'_>| unanswered(there, it, is_paid).into_iter().map(lack).max();
@@ -480,8 +480,8 @@ fn lack_in_call(ctx: &Ctx<'_>, visit: &Visit, is_paid: bool) -> Option<Lack> {
             let source = there.element(visit.element);
             let terminates =
                 source.parent.is_none() && throws_of(source).contains(&Throw::Terminate);
-            let stays = |at, it: &Lack| {
-                unapproved_since(there, (*spot, at), &way, *it == Lack::Overruling).is_some()
+            let stays = |at, it: &(Lack, String)| {
+                unapproved_since(there, (*spot, at), &way, it.0 == Lack::Overruling).is_some()
             };
             let by_event =
                 ended(there, *spot).and_then(|it| lack_at(&it).filter(|own| stays(it.at, own)));
@@ -525,7 +525,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
     let is_appealed = |node| cut_appeals::is_at(ctx, &found, node);
     let is_refused = |node| {
         has_lost_final_refusal(ctx, node)
-            || (node == visit.element && lack == Some(Lack::Overruling))
+            || (node == visit.element && lack.as_ref().is_some_and(|it| it.0 == Lack::Overruling))
             || is_appealed(node)
             || objections::is_being_reworked(ctx, node, found.at)
             || (open_votes::has_objection(ctx, node, found.at, true) && !has_approver())
@@ -544,6 +544,10 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot, way: &[Spot]) -> Vec<Entry> {
         });
         let reason =
             reason.or_else(|| is_appealed(element).then(|| cut_appeals::told(ctx, element)));
+        let reason = reason.or_else(|| {
+            let (id, (_, task)) = (&ctx.element(element).id, lack.as_ref().filter(|_| element == visit.element)?);
+            Some(format!("{id} lacks the approval, because its process has ended without {task}, which had refused or was to be asked again"))
+        });
         Entry { element, reason, ..Entry::new(DebtKind::Decision, state, spot, found.at) }
     };
     nodes.into_iter().map(entry).collect()

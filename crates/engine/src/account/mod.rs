@@ -68,9 +68,8 @@ use crate::library::NoLibrary;
 use crate::limits::Limits;
 use crate::model::Model;
 
-use way::pays;
 pub(crate) use way::{
-    Point, can_approve, can_reach, current, goes_out, has_effect, is_decision, is_over,
+    Point, can_approve, can_reach, current, goes_out, has_effect, is_decision, is_over, pays,
     reach_until, rows, still_to_come, straight_on, straight_to, tokens,
 };
 

@@ -10,8 +10,8 @@ use bpmn::{ElementIndex, Mode, OnReject};
 
 pub(crate) use self::same_request::{
     before_line_back, came_with_reject, could_answer, has_same_values, is_bookkeeping,
-    is_same_item, is_same_request, is_unchanged, mean_the_same, outlasts_initiator, refusers,
-    refusers_in,
+    is_same_item, is_same_request, is_unchanged, mean_the_same, meaning, outlasts_initiator,
+    refusers, refusers_in,
 };
 pub(crate) use self::turns::has_turns;
 use super::called::inside;
@@ -67,6 +67,18 @@ pub(crate) fn unanswered_people(ctx: &Ctx<'_>, node: ElementIndex) -> BTreeSet<S
 /// True if a person has to decide a node because of such a refusal, or a word that holds back. The move of an administrator that leads to the
 /// node again waives none. With `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn needs_person(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> bool {
+    waiting_for(ctx, branch, node).is_some()
+}
+
+/// Those who have objected then. Nobody is known for a rejected call.
+pub(crate) fn waiting_for(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+) -> Option<BTreeSet<String>> {
+    if rules_of(ctx, node).on_reject == OnReject::Line {
+        return None;
+    }
     let is_moved = |it: &Undoer| match it.operation {
         UndoneBy::Back(kind) => kind.is_of_administrator(),
         how => matches!(how, UndoneBy::Ended(_)),
@@ -74,8 +86,9 @@ pub(crate) fn needs_person(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -
     let counts = |it: &Transition| {
         (undoer(it).is_some() || it.undone.as_ref().is_some_and(is_moved)) && objects(ctx, node, it)
     };
-    rules_of(ctx, node).on_reject != OnReject::Line
-        && (!unanswered(ctx, node, counts).is_empty() || refusers(ctx, branch, node).is_some())
+    let undone =
+        BTreeSet::from_iter(unanswered(ctx, node, counts).into_iter().map(|it| it.operator));
+    if undone.is_empty() { refusers(ctx, branch, node) } else { Some(undone) }
 }
 
 /// The visits in which people have decided a node.

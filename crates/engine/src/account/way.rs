@@ -503,7 +503,7 @@ pub(crate) fn has_effect(element: &bpmn::Element) -> bool {
 }
 
 /// True if the file says that an element pays.
-pub(super) fn pays(element: &bpmn::Element) -> bool {
+pub(crate) fn pays(element: &bpmn::Element) -> bool {
     element.extras().pays == Some(true)
 }
 

@@ -311,9 +311,14 @@ fn objecting(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {
     found.into_iter().map(|it| *it.0).collect()
 }
 
+/// Those whose objection is lost at the node of a task.
+pub(crate) fn objectors_in(ctx: &Ctx<'_>, task: LocalId) -> BTreeSet<String> {
+    objectors(ctx, task, objects)
+}
+
 /// True if an objection is lost at the node of a task, even if no work item stands for it.
 pub(crate) fn has_one(ctx: &Ctx<'_>, task: LocalId) -> bool {
-    !objectors(ctx, task, objects).is_empty() || !objecting(ctx, task).is_empty()
+    !objectors_in(ctx, task).is_empty() || !objecting(ctx, task).is_empty()
 }
 
 /// The word of an open task if silence approves. Whoever has rejected other values, and has not answered since, still

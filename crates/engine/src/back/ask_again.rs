@@ -82,6 +82,9 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
             Some(_) => {
                 "what was decided there rests on it, and asking again would undo a task that an event has led to; a return to that node lets it change"
             }
+            None if !account::is_decision(ctx.element(entry.element)) => {
+                "what was chosen there rests on it, and work has gone out since, or a call that sends some has started; a return to a task before that node lets it change, and does that work again"
+            }
             None => {
                 "what was decided there rests on it, and work has gone out since, or a call that sends some has started; a return to that node or an earlier task lets it change, and does that work again"
             }
@@ -317,7 +320,10 @@ fn is_free(ctx: &Ctx<'_>, spot: Spot) -> bool {
 }
 
 fn goes_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
-    can_go_straight_on(ctx, entry, to) && !is_undone_first(ctx, entry, to)
+    let way = &ctx.state().branch(to.branch).path[to.index..];
+    can_go_straight_on(ctx, entry, to)
+        && !is_undone_first(ctx, entry, to)
+        && !take_back_results::sums::lie_on_top(ctx, way)
 }
 
 /// The visit that is to be asked again now, and where to go back.

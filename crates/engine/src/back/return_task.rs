@@ -485,6 +485,8 @@ fn plan_straight_back(
         .is_some()
     {
         Some("a variable that names the people of the node has a value for a later one")
+    } else if take_back_results::sums::lie_on_top(ctx, &path[spot.index..]) {
+        Some("the node that is returned to adds to an amount, and so has a later step")
     } else {
         None
     };

@@ -4,7 +4,7 @@
 mod counts;
 mod rewind;
 mod spared;
-mod sums;
+pub(crate) mod sums;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -61,7 +61,8 @@ pub(super) fn of<'v>(
 
 /// The same when a person goes back to a node. Then results stay, but for the flags, the sums, the counts of approvals,
 /// what would spare that node, and what was set for a later stage. A loop goes back as a whole. Unless the node is
-/// `begun_anew`, what it has added stays: it is decided already, or is a call that opens again further in.
+/// `begun_anew`, what it has added stays: it is decided already, or is a call that opens again further in. The
+/// mappings of such a call do add again.
 pub(super) fn flags<'v>(
     ctx: &'v Ctx<'_>,
     undone: impl Iterator<Item = &'v Visit>,
@@ -74,7 +75,9 @@ pub(super) fn flags<'v>(
     values.extend(before_flags(ctx, &undone, to));
     values.extend(before_reuse(ctx, &undone));
     values.extend(counts::without(ctx, &undone));
-    let own = undone.iter().filter(|it| it.element == to && !begun_anew).map(|it| it.gave).min();
+    let own = undone.iter().filter(|it| it.element == to && !begun_anew).min_by_key(|it| it.gave);
+    let maps_again = |it: &Visit| is_call(ctx, to) && sums::has_mapping_that_adds(ctx, it);
+    let own = own.filter(|it| !maps_again(it)).map(|it| it.gave);
     let repeated = Vec::from_iter(undone.iter().copied().filter(|it| Some(it.gave) != own));
     let mut rewound = sums::of(ctx, &repeated, to);
     rewound.extend(rewind::of(ctx, &undone, kind == BackKind::Retract));
@@ -101,9 +104,12 @@ pub(super) fn of_move<'v>(
 }
 
 /// The same when the flow is to go straight back from a visit. The way behind it stays, so only what the visit
-/// itself has counted is taken back.
+/// itself has counted or added is taken back.
 pub(super) fn own_counts(ctx: &Ctx<'_>, visit: &Visit) -> GivenBack {
-    given_back(ctx, counts::without(ctx, &straight_back::with_runs(ctx.state(), visit)))
+    let own = straight_back::with_runs(ctx.state(), visit);
+    let (mut values, sums) = (counts::without(ctx, &own), sums::of(ctx, &own, visit.element));
+    values.extend(sums.clone());
+    given_back_with(ctx, values, |name, _| sums.keys().any(|it| &*it.1 == name))
 }
 
 /// A flag chooses lines or people behind a step which the new way may pass by, and a called process may pass by any
@@ -177,11 +183,12 @@ fn before_writes(
     let (state, since) = (ctx.state(), undone.iter().map(|it| it.gave).min());
     // For a variable that others have changed: what it was before, and whether their last change took one back.
     let (mut values, mut left) = (Earlier::new(), BTreeMap::new());
-    let settle = |values: &mut Earlier, variable, other: (_, bool), now: Option<&Value>| {
-        if other != (now.map(kept), true) {
-            values.remove(&variable);
-        }
-    };
+    let settle =
+        |values: &mut Earlier, variable, other: (Option<Value>, bool), now: Option<&Value>| {
+            if !other.1 || other.0.as_ref().map(kept) != now.map(kept) {
+                values.remove(&variable);
+            }
+        };
     for (at, change) in state.account().changes_at(since.unwrap_or(u64::MAX)) {
         for (name, before) in &change.before {
             let variable = (change.holder, name.clone());

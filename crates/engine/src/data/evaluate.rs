@@ -12,7 +12,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::clock::{Clock, OnlyTime};
 use crate::element::{io_mapping, repetition};
-use crate::instance::DECISION;
+use crate::instance::{DECISION, is_digest};
 use crate::key::LocalId;
 use crate::limits::Limits;
 use crate::model::Model;
@@ -213,6 +213,10 @@ fn evaluated(
     source: &Expression,
     more: &Variables,
 ) -> Result<Value, String> {
+    let mut lost = more.iter().filter(|it| is_digest(it.1)).map(|it| it.0);
+    if let Some(name) = lost.find(|name| ctx.model.read_by(source).any(|it| it == *name)) {
+        return Err(format!("the earlier value of {name} was too large to keep"));
+    }
     raw(ctx, from, source, more).map_err(|error| failed(source, &error))
 }
 

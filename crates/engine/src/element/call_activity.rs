@@ -19,7 +19,7 @@ use crate::flow::region;
 use crate::flow::signal::{self, Origin};
 use crate::flow::throw::{self, Kind, Thrown};
 use crate::instance::{
-    ActivityState, Call, DECISION, Holder, Instance, OUTCOME_VARIABLES, Occasion, kept,
+    ActivityState, Call, DECISION, Holder, Instance, OUTCOME_VARIABLES, Occasion, stands_for,
 };
 use crate::key::LocalId;
 use crate::library::Pick;
@@ -274,7 +274,8 @@ fn handed_back(ctx: &Ctx<'_>, id: LocalId, variables: &Variables) -> Variables {
             it.occasion == Occasion::Undo && it.holder == Holder::Region(Instance::ROOT_REGION)
         });
         for (name, lost) in undone.flat_map(|it| &it.before) {
-            if !variables.contains_key(name) && lost.is_some() && now(name).map(kept) == *lost {
+            let is_held = lost.as_ref().zip(now(name)).is_some_and(|it| stands_for(it.0, it.1));
+            if !variables.contains_key(name) && is_held {
                 back.insert(name.clone(), Value::Null);
             }
         }

@@ -34,7 +34,7 @@ mod rule_book;
 mod runs;
 mod steps;
 
-pub(crate) use changes::{Change, Occasion, is_digest, kept};
+pub(crate) use changes::{Change, Occasion, is_digest, kept, stands_for};
 pub(crate) use given::Given;
 pub use imported::ImportOrigin;
 pub(crate) use objections::Objection;

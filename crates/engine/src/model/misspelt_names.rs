@@ -50,6 +50,7 @@ impl Model {
         doubts.extend(plain_ends::notices(self, &unbound, limits));
         doubts.extend(super::parallel_runs::notices(self));
         doubts.extend(super::second_payments::notices(self));
+        doubts.extend(super::empty_calls::notices(self));
         doubts.extend(unbound);
         doubts.extend(super::beans::findings(self, limits));
         doubts

@@ -8,6 +8,7 @@ mod unknown_names;
 mod wrong_types;
 mod plain_ends;
 mod second_payments;
+mod empty_calls;
 pub(crate) mod parallel_runs;
 mod unbound_verdicts;
 pub(crate) mod beans;

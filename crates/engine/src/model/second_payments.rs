@@ -17,7 +17,7 @@ impl ModelProblem {
 }
 
 /// Files with more payments get notices for the first ones, so that the work stays small.
-const PAYMENTS_MAX: usize = 20;
+pub(super) const PAYMENTS_MAX: usize = 20;
 
 /// One notice for each such payment, with the first that can come before it.
 pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {

@@ -170,8 +170,9 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, (index, began): (u32, u64), word: O
             .then(|| crate::account::rules::objection_to_pass(ctx, task))?
     };
     let passes = word.is_none_or(|it| weight::of(ctx, element, it) < Weight::Asks);
-    let was_refused = passes && objections::needs_person(ctx, branch, element);
-    let why = who_must_decide(ctx, task, rules, speaks_for).or(was_refused.then_some(UNANSWERED));
+    let refusers = passes.then(|| objections::waiting_for(ctx, branch, element)).flatten();
+    let why =
+        who_must_decide(ctx, task, rules, speaks_for).or(refusers.as_ref().map(|_| UNANSWERED));
     // A cashier's task may lead to somebody else. A handler that ends has refunded, whichever line it took.
     let claims_money = if passes {
         paid_before::moves_money(ctx, element)
@@ -184,7 +185,14 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, (index, began): (u32, u64), word: O
         && anew.is_none_or(|it| it <= ctx.now)
         && !rests::of_vote(ctx, branch, element, began).is_empty();
     let why = why.or(is_outdated.then_some("a guarded value has changed since it began"));
-    let why = why.or(had_no_time).map(str::to_owned);
+    let why = why.or(had_no_time).map(|why| {
+        let mut people = refusers.unwrap_or_default();
+        people.extend(lost_refusals::objectors_in(ctx, task));
+        match why == UNANSWERED && !people.is_empty() {
+            true => format!("{why} ({})", Vec::from_iter(people).join(", ")),
+            false => why.to_owned(),
+        }
+    });
     if let Some(why) = why.or_else(objection) {
         let why = format!("its deadline approves it, and {why}");
         return trouble(ctx, task, IncidentCode::NoParticipant, &why);

@@ -2,6 +2,7 @@
 
 use crate::one_account::Family;
 use crate::owed_people::says;
+use crate::support::model;
 
 const PAY: &str = "job pay pays=true -> e\nend e outcome=paid";
 const NO: &str = "end no outcome=no rejected";
@@ -118,8 +119,13 @@ fn another_word_for_yes_leaves_out_no_called_approver() {
     let act = "; complete a user=ann decision=ok";
     says(&after(caller, "b\nuser b who=bob -> e", act), "they ask for another word for yes");
     assert_eq!(after(caller, "b\nuser b assignee=bob -> e", act), "pay");
-    let above = "x\nxor x -> b [= amount > 500], e default\nuser b who=bob -> e";
-    assert_eq!(after(caller, above, act), "pay");
+    for called in [
+        "x\nxor x -> b [= amount > 50], e default\nuser b who=bob -> e",
+        "x\nxor x -> b [= amount > 500], d default\nuser b who=bob -> e\nuser d who=dora -> e",
+        "f\nand f -> b, d\nuser b who=bob -> j\nuser d who=dora -> j\nand j -> e",
+    ] {
+        says(&after(caller, called, act), "they ask for another word for yes");
+    }
 }
 
 #[test]
@@ -142,5 +148,87 @@ fn a_call_is_a_deputy_only_if_all_in_it_agree() {
     for (act, wanted) in [("complete d user=dora", "pay"), (HOUR, "rejected no")] {
         let acts = format!("$ok=true; {HOUR}; [c] complete k user=kim; [c] {act}");
         assert_eq!(after(&caller, called, &acts), wanted);
+    }
+}
+
+#[test]
+fn a_deputy_in_a_call_may_follow_the_initiator_or_another_deputy() {
+    let caller = format!(
+        "a\n{VERDICT}\nflow a -> x\nboundary t on=a duration=PT1H -> c\nCALL -> x
+        xor x -> pay [= ok = true], no default\n{NO}"
+    );
+    for (first, act) in [
+        ("user k assignee=ines -> d", "complete k user=ines"),
+        ("user k who=kim -> e\nboundary t on=k duration=PT1H -> d", HOUR),
+    ] {
+        let acts = format!("$ok=true; {HOUR}; [c] {act}; [c] complete d user=dora");
+        assert_eq!(after(&caller, &format!("k\n{first}\nuser d who=dora -> e"), &acts), "pay");
+    }
+}
+
+#[test]
+fn a_deputy_who_times_out_two_calls_deep_has_not_agreed() {
+    let caller = format!(
+        "start s -> a\n{VERDICT}\nflow a -> x\nboundary t on=a duration=PT1H -> c
+        {}\nxor x -> pay [= ok = true], no default\n{NO}\n{PAY}",
+        calls("child", "x")
+    );
+    let inner = "start s -> k\nuser k assignee=kim -> d\nuser d who=dora -> e
+        boundary t on=d duration=PT1H -> e\nend e";
+    for (act, wanted) in [("complete d user=dora", "pay"), (HOUR, "rejected no")] {
+        let called = format!("start s -> c\n{}\nend e", calls("inner", "e"));
+        let mut family = Family::of(&caller, &called);
+        family.members[0].library.inner = Some(model(inner));
+        family.caller(&format!("deploy inner=1; start by=ines $ok=true; {HOUR}"));
+        family.child(&format!("complete k user=kim; {act}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn nobody_is_a_deputy_in_a_call_who_would_have_been_asked_anyway() {
+    let caller = format!(
+        "a\n{VERDICT}\nflow a -> x\nboundary t on=a duration=PT1H -> c\nCALL -> x
+        xor x -> pay [= ok = true], no default\n{NO}"
+    );
+    let late = |next| format!("user d who=dora -> {next}\nboundary t on=d duration=PT1H -> {next}");
+    for called in [
+        format!("f\nand f -> d, k\n{}\nxor m -> j\nuser k who=kim -> j\nand j -> e", late("m")),
+        format!("d\n{}\nxor y -> k [= amount > 50], e default\nuser k who=kim -> e", late("y")),
+    ] {
+        let acts = format!("$ok=true; {HOUR}; [c] {HOUR}; [c] complete k user=kim");
+        assert_eq!(after(&caller, &called, &acts), "rejected no", "{called}");
+    }
+}
+
+fn calls(process: &str, next: &str) -> String {
+    format!(
+        "<callActivity id='c'><extensionElements><zeebe:calledElement processId='{process}'/></extensionElements></callActivity>
+        flow c -> {next}"
+    )
+}
+
+#[test]
+fn a_stop_names_the_called_guard_whom_a_timer_has_passed() {
+    let called = "g\nuser g who=cfo +guarded=amount +onReject=initiator -> e\nboundary t on=g duration=PT1H -> e";
+    let acts =
+        format!("; [c] complete g user=cfo decision=reject; complete s user=ines; [c] {HOUR}");
+    says(&after("c\nCALL -> pay", called, &acts), "its process has ended without g");
+}
+
+#[test]
+fn a_call_before_a_payment_that_hands_nothing_in_gets_a_notice() {
+    for (inside, work, has_notice) in [
+        ("", "pays=true", true),
+        ("", "", false),
+        ("<quorate:in variables='all'/>", "pays=true", false),
+        ("<quorate:in source='amount' target='sum'/>", "pays=true", false),
+    ] {
+        let file = model(&format!(
+            "start s -> c\n<callActivity id='c' calledElement='child'><extensionElements>{inside}</extensionElements></callActivity>
+            flow c -> pay\njob pay {work} -> e\nend e"
+        ));
+        let found = file.doubts(&engine::Limits::default());
+        assert_eq!(found.iter().any(|it| it.rule == "call-without-data"), has_notice, "{inside}");
     }
 }

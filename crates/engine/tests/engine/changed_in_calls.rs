@@ -230,7 +230,7 @@ fn an_entry_of_an_object_passes_no_threshold_of_the_caller() {
         ABOVE.replace("e default", "c default").replace("-> e", "-> c"),
         call(&[("amount", "bill.sum")], &[])
     );
-    let long = "x".repeat(600);
+    let long = "x".repeat(70_000);
     for (sum, note, is_paid) in
         [(9000, "a", false), (900, "a", true), (100, "a", true), (9000, &*long, false)]
     {

@@ -404,7 +404,7 @@ fn an_overwritten_total_does_not_hide_a_change_of_its_source() {
 
 #[test]
 fn a_large_value_leaves_out_a_node_that_has_rejected_only_if_nothing_else_could() {
-    let long = "x".repeat(600);
+    let long = "x".repeat(70_000);
     for (line, refers, is_paid) in [
         ("decision = \"legal\" or note = \"law\"", "decision=legal", false),
         ("note != \"short\"", "", true),

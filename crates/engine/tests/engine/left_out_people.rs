@@ -203,7 +203,7 @@ fn a_temporary_step_of_a_repeated_call_follows_its_item() {
 #[test]
 fn every_run_asks_them_if_the_old_list_was_too_large_to_keep() {
     let added = "complete t user=bob; add u user=uma who=cy";
-    for (size, of_step, of_added) in [(600, "cy", "uma cy"), (6, "uma", "uma")] {
+    for (size, of_step, of_added) in [(70_000, "cy", "uma cy"), (600, "uma", "uma")] {
         let item = format!("\"{}\"", "x".repeat(size));
         let (old, new) = (format!("[{item},2]"), format!("[2,{item}]"));
         assert_eq!(asked_in_runs(STEP, &old, &new), ["cy", of_step]);

@@ -110,7 +110,7 @@ fn silence_does_not_replace_a_word_that_held_the_request_back() {
         family.caller(&format!("{acts}; wait 7200000"));
         assert_eq!(family.state(), "a", "{acts}");
         let incident = family.members[0].instance.incidents().values().next().unwrap();
-        says(&incident.message, "has not decided again");
+        says(&incident.message, "has not decided again (");
     }
 }
 

@@ -3,6 +3,8 @@
 use crate::derived_values::IDLE;
 use crate::guarded_results::{script, value};
 use crate::one_account::Family;
+use crate::owed_people::says;
+use crate::support::model;
 
 const GUARD: &str = "user b who=ann,bob +veto=bob +guarded=amount +onReject=initiator -> pay
     job pay pays=true -> e\nend e";
@@ -172,5 +174,118 @@ fn a_return_into_a_call_neither_loses_its_fee_nor_adds_it_again() {
                 );
             }
         }
+    }
+}
+
+#[test]
+fn the_formula_tells_a_count_from_a_sum() {
+    for (formula, wanted) in [
+        ("n * 101 / 100", "101"),
+        ("n * (1 + 0.01)", "101"),
+        ("min([n + 1, count(bosses) + 200])", "102"),
+        ("max([n - 1, 0])", "98"),
+        ("max([1, min([n + 1, 300])])", "102"),
+        ("if n = 100 then 101 else 102", "102"),
+    ] {
+        let mut family = started(&script("k", "n", formula, "b"), "$n=100 $bosses=[1,2]");
+        family.caller(&format!("{AGAIN}; complete a user=max"));
+        assert_eq!(value(&family, "n").parse::<f64>(), wanted.parse(), "{formula}");
+    }
+}
+
+#[test]
+fn a_move_into_a_finished_scope_takes_back_only_what_it_adds_again() {
+    let fee = |id, fee, next| script(id, "amount", &format!("amount + {fee}"), next);
+    let in_row = format!(
+        "sub k -> b {{\nstart ks -> t\n{}\nuser m who=mia -> u\n{}\nend ke\n}}",
+        fee("t", 4, "m"),
+        fee("u", 6, "ke")
+    );
+    let beside = format!(
+        "and k -> t, m\n{}\nuser m who=mia -> u\n{}\nand j -> b",
+        fee("t", 4, "j"),
+        fee("u", 6, "j")
+    );
+    for steps in [in_row, beside] {
+        for back in ["reroute to=m", "correct m"] {
+            let mut family = started(&steps, "");
+            family.caller(&format!("complete m user=mia; {back} user=root groups=admin reason=r"));
+            family.caller("complete m user=mia");
+            assert_eq!([family.state(), value(&family, "amount")], ["b", "110"], "{steps}\n{back}");
+        }
+    }
+}
+
+const ADDS: &str =
+    "<zeebe:ioMapping><zeebe:output source='= amount + 10' target='amount'/></zeebe:ioMapping>";
+
+#[test]
+fn the_mapping_of_a_task_adds_once_on_the_way_straight_back() {
+    for (behind, wanted) in [("amount", "110"), ("amount + 6", "116")] {
+        let steps = format!(
+            "<userTask id='k' quorate:assignee='kim'><extensionElements>{ADDS}</extensionElements></userTask>\nflow k -> t\n{}",
+            script("t", if behind == "amount" { "copy" } else { "amount" }, behind, "b")
+        );
+        let mut family = started(&steps, "");
+        family.caller("complete k user=kim; return b user=bob to=k resubmit=straight_back");
+        family.caller("complete k user=kim");
+        assert_eq!([family.state(), value(&family, "amount")], ["b", wanted]);
+    }
+}
+
+#[test]
+fn the_mapping_of_a_call_adds_once_after_a_return_into_it() {
+    let caller = format!(
+        "start s -> c\n<callActivity id='c'><extensionElements><zeebe:calledElement processId='child'/>{ADDS}</extensionElements></callActivity>
+        flow c -> b\n{GUARD}"
+    );
+    let mut family = Family::start(&caller, "start s -> y\nuser y who=yan -> e\nend e");
+    family.child("complete y user=yan");
+    family.caller("return b user=bob to=y");
+    family.child("complete y user=yan");
+    assert_eq!([family.state(), value(&family, "amount")], ["b", "110"]);
+}
+
+#[test]
+fn a_migration_neither_adds_a_fee_again_nor_leaves_it_out() {
+    let file = |order: [&str; 2], formula: &str| {
+        let step = |id: &str, next: &str| match id {
+            "a" => format!("user a who=max -> {next}"),
+            _ => script(id, "amount", formula, next),
+        };
+        format!(
+            "start s -> {}\n{}\n{}\n{GUARD}",
+            order[0],
+            step(order[0], order[1]),
+            step(order[1], "b")
+        )
+    };
+    for (old, new, formula, refusal) in [
+        (["fee", "a"], ["charge", "a"], "amount + 10", Some("send the mapping fee=charge")),
+        (["fee", "a"], ["a", "fee"], "amount + 10", Some("would come to it again")),
+        (["a", "fee"], ["fee", "a"], "amount + 10", Some("would leave it out")),
+        (["a", "fee"], ["a", "charge"], "amount + 10", None),
+        (["fee", "a"], ["fee", "a"], "amount + 10", None),
+        (["fee", "a"], ["charge", "a"], "amount + 1", None),
+    ] {
+        let mut family = Family::start(&file(old, formula), IDLE);
+        match (family.member(0).migrate(model(&file(new, formula))), refusal) {
+            (Err(found), Some(wanted)) => says(&found.to_string(), wanted),
+            (found, wanted) => assert!(found.is_ok() && wanted.is_none(), "{old:?} {new:?}"),
+        }
+    }
+}
+
+#[test]
+fn a_guard_who_is_asked_again_adds_once() {
+    for (behind, wanted) in [("copy", "110"), ("amount", "116")] {
+        let steps = format!(
+            "<userTask id='k' quorate:assignee='kim'><extensionElements><quorate:approval guarded='bank'/>{ADDS}</extensionElements></userTask>
+            flow k -> t\n{}\nuser m who=mia -> b",
+            script("t", behind, "amount + 6", "m")
+        );
+        let mut family = started(&steps, "$bank=1");
+        family.caller("complete k user=kim; complete m user=mia $bank=2; complete k user=kim");
+        assert_eq!(value(&family, "amount"), wanted);
     }
 }

@@ -6,9 +6,7 @@ use std::sync::Arc;
 use bpmn::{Element, ElementIndex, ElementKind, Mapping};
 
 use super::{handed, in_caller, is_named_from, newest_called, outputs};
-use crate::account::{
-    Point, called, can_approve, can_reach, has_effect, pays, rests, still_to_come,
-};
+use crate::account::{Point, called, can_reach, has_effect, pays, rests, still_to_come};
 use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
 use crate::data::computed::has_worker;
@@ -162,21 +160,6 @@ pub(crate) fn has_below(
     let has_one = |it: &Model| it.definition().elements.iter().any(is_such);
     matches!(model.definition().element(call).kind, ElementKind::CallActivity(_))
         && called_at(ctx, model, call).is_some_and(|it| is_any_from(ctx, &it, &has_one))
-}
-
-/// True if the process that an element calls can't approve without such an element.
-pub(crate) fn always_comes_to(
-    ctx: &Ctx<'_>,
-    call: ElementIndex,
-    is_such: fn(&Element) -> bool,
-) -> bool {
-    called_at(ctx, ctx.model, call).is_some_and(|called| {
-        let definition = called.definition();
-        let is_needed = |at| {
-            definition.start.is_some_and(|it| !can_approve(definition, Point::In(it), Some(at)))
-        };
-        definition.indexed().any(|(at, it)| is_such(it) && is_needed(at))
-    })
 }
 
 /// True for the call of a known process that only asks people and computes.

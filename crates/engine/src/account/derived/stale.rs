@@ -6,7 +6,7 @@ use std::sync::Arc;
 use expr::Value;
 
 use crate::command::Variables;
-use crate::instance::{Instance, kept};
+use crate::instance::{Instance, stands_for};
 use crate::key::LocalId;
 
 /// The time of a copy that no write replaces.
@@ -167,8 +167,8 @@ impl Values {
             let has_come_back = || {
                 let changes = state.account().changes_since(it.since);
                 let first = changes.flat_map(|it| &it.before).find(|it| it.0 == *name);
-                let now = state.variable(Instance::ROOT_BRANCH, name).map(kept);
-                now.is_some() && first.is_some_and(|it| it.1 == now)
+                let now = state.variable(Instance::ROOT_BRANCH, name);
+                first.and_then(|it| it.1.as_ref()).zip(now).is_some_and(|it| stands_for(it.0, it.1))
             };
             !state.account().was_changed(name, it.since, before) || has_come_back()
         });

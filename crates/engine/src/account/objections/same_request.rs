@@ -2,6 +2,7 @@
 //! node: a return, a line, a move or a new call.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::{ElementIndex, OnReject};
 use expr::Value;
@@ -16,7 +17,7 @@ use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::data::fields::types::is_empty;
 use crate::event::UndoneBy;
-use crate::instance::{Instance, OUTCOME_VARIABLES, Transition, Visit};
+use crate::instance::{Instance, OUTCOME_VARIABLES, Transition, Visit, is_digest};
 use crate::key::LocalId;
 
 /// Those who have refused. None if nothing is refused, and empty for a rejected call.
@@ -92,23 +93,38 @@ fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Ve
     found
 }
 
-/// True if two values differ only as a form and a program spell them: an empty field or unticked box is as good as none,
-/// also in a table, and a number may come as text.
-pub(crate) fn mean_the_same(one: Option<&Value>, other: Option<&Value>) -> bool {
-    let filled = |it: &&Value| !is_empty(it) && **it != Value::Bool(false);
-    match (one.filter(filled), other.filter(filled)) {
-        (Some(Value::Number(number)), Some(Value::String(text)))
-        | (Some(Value::String(text)), Some(Value::Number(number))) => {
-            text.trim().parse().ok() == Some(*number)
+/// True if two values differ only as a form and a program spell them. A digest can't show that they differ in more.
+pub(crate) fn mean_the_same(earlier: Option<&Value>, now: Option<&Value>) -> bool {
+    earlier == now
+        || earlier.is_some_and(is_digest)
+        || earlier.map_or(Value::Null, meaning) == now.map_or(Value::Null, meaning)
+}
+
+/// A value in one spelling: an empty field or unticked box is null, also in a table, the rows of a table are sorted, and
+/// a figure is a number. Text with a leading zero or many digits is a name.
+pub(crate) fn meaning(value: &Value) -> Value {
+    const FIGURE_BYTES_MAX: usize = 18;
+    match value {
+        _ if is_empty(value) || *value == Value::Bool(false) => Value::Null,
+        Value::String(text) => {
+            let text = text.trim();
+            let is_name =
+                text.len() > FIGURE_BYTES_MAX || matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..]);
+            let figure = text.parse().ok().filter(|_| !is_name);
+            figure.map_or_else(|| value.clone(), |it| Value::Number(it).canonical())
         }
-        (Some(Value::List(one)), Some(Value::List(other))) => {
-            one.len() == other.len()
-                && one.iter().zip(other.iter()).all(|it| mean_the_same(Some(it.0), Some(it.1)))
+        Value::List(items) => {
+            let mut items = Vec::from_iter(items.iter().map(meaning));
+            if items.iter().all(|it| matches!(it, Value::Context(_))) {
+                items.sort_by_cached_key(|it| it.to_json().to_string());
+            }
+            Value::List(items.into())
         }
-        (Some(Value::Context(one)), Some(Value::Context(other))) => {
-            one.keys().chain(other.keys()).all(|it| mean_the_same(one.get(it), other.get(it)))
+        Value::Context(entries) => {
+            let entries = entries.iter().map(|(name, it)| (name.clone(), meaning(it)));
+            Value::Context(Arc::new(entries.filter(|it| it.1 != Value::Null).collect()))
         }
-        (one, other) => one == other,
+        _ => value.canonical(),
     }
 }
 

@@ -251,6 +251,7 @@ fn value(ctx: &Ctx<'_>, branch: LocalId, path: &str) -> Option<Value> {
         Value::Number(number) => Value::from(number.to_string().as_str()),
         Value::String(text) if text.trim().is_empty() => return None,
         Value::String(text) => Value::from(text.trim().to_lowercase().as_str()),
+        table @ Value::List(_) => crate::account::objections::meaning(&table),
         other => other,
     };
     Some(kept(&plain))

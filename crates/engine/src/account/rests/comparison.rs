@@ -6,7 +6,7 @@ use expr::Value;
 
 use crate::account::{called, locals};
 use crate::ctx::Ctx;
-use crate::instance::{Change, DECISION, Instance, kept};
+use crate::instance::{Change, DECISION, Instance, stands_for};
 use crate::key::LocalId;
 
 /// A variable that has another value now than at an earlier revision.
@@ -26,7 +26,7 @@ pub(crate) struct Changed {
 impl Changed {
     /// True if this was its value before.
     pub(crate) fn was(&self, value: &Value) -> bool {
-        self.then == Some(kept(value))
+        self.then.as_ref().is_some_and(|it| stands_for(it, value))
     }
 
     /// True if the initiator has changed it in a new submit, here or in a called instance.
@@ -102,8 +102,9 @@ fn changed_as_seen(state: &Instance, by: (LocalId, u64), since: u64, own: u64) -
         }
     }
     // A form sends null for a field that was left empty.
-    let value = |it: Option<Value>| it.unwrap_or(Value::Null);
     let now = |name: &str| state.held_by(holder(name))?.get(name);
-    found.retain(|it| value(it.then.clone()) != value(now(&it.name).map(kept)));
+    found.retain(|it| {
+        !stands_for(it.old().unwrap_or(&Value::Null), now(&it.name).unwrap_or(&Value::Null))
+    });
     found
 }

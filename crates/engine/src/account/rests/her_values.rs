@@ -12,7 +12,7 @@ use crate::account::{Point, called, calls, can_approve, can_reach, weight};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::data::computed;
-use crate::instance::{Change, Doer, Instance, Occasion, Transition};
+use crate::instance::{Change, Doer, Instance, Occasion, Transition, kept};
 use crate::key::LocalId;
 use crate::people;
 
@@ -70,7 +70,7 @@ pub(super) fn outdated_by(
     let since = changed(ctx.state(), branch, chosen_at, 0);
     let was_hers = |it: &Changed| {
         let then = since.iter().find(|then| then.name == it.name);
-        then.is_some_and(|then| then.old() == it.old())
+        then.is_some_and(|then| then.old().map(kept) == it.old().map(kept))
             || !is_by_others(ctx, own, &it.name, agreed_at(ctx, &it.name), chosen_at)
     };
     let is_outdated =

@@ -2,16 +2,23 @@
 
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Expression};
 use expr::{Decimal, Value};
 
 use super::{Earlier, before};
 use crate::account::lost_events::is_sent;
 use crate::account::{Point, called, calls, levels, reach_until};
+use crate::back::straight_back;
+use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::evaluate::DECISIONS;
+use crate::data::evaluate::{self, DECISIONS};
 use crate::instance::{DECISION, Holder, Instance, OUTCOME_VARIABLES, Visit};
 use crate::model;
+
+/// A number at which a rate adds more than one.
+const FAR: i64 = 1_000_000_000;
+/// If a formula makes no more than this of that number, it has a limit.
+const NEAR: i64 = 1_000_000;
 
 /// The undone visits that have added to a variable.
 struct Sum<'v> {
@@ -20,35 +27,79 @@ struct Sum<'v> {
     way: Vec<&'v Visit>,
 }
 
-/// The numbers that these visits have computed from themselves, as they were before. They go back only together, and only
-/// if a new walk from a node can compute them as the first did.
+/// The amounts that these visits have computed from themselves, as they were before the steps that a new walk from a node
+/// comes to. They go back only together, and only if it can compute them as the first did.
 pub(super) fn of(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier {
-    let (mut values, mut sums) = (before(ctx, undone), Vec::new());
-    values.retain(|(holder, name), then| {
-        let Some(then @ Value::Number(_)) = then else { return false };
-        let adds = |it: &&Visit| adds(ctx, it, name) || adds_in_call(ctx, it, name, then);
-        let steps = Vec::from_iter(undone.iter().copied().filter(adds));
-        let Some(last) = steps.iter().map(|it| it.gave).max() else { return false };
-        let now = ctx.state().held_by(*holder).and_then(|it| it.get(name));
-        let is_count = has_counted(then, now, steps.len()) && !may_add_ones(ctx, name);
-        let sum = Sum { steps, way: undone.iter().copied().filter(|it| it.gave <= last).collect() };
-        let goes_back = !is_count && sum.comes_again(ctx, to) && !sum.records_work(ctx, name);
-        sums.extend(goes_back.then_some(sum));
-        goes_back
-    });
+    let (mut values, mut sums) = (Earlier::new(), Vec::new());
+    for (variable, first) in before(ctx, undone) {
+        let name = &variable.1;
+        let Some(first) = first.filter(|it| is_amount(ctx, name, it)) else { continue };
+        let adds = |it: &&Visit| adds(ctx, it, name) || adds_in_call(ctx, it, name, &first);
+        let (steps, once): (Vec<_>, Vec<_>) =
+            undone.iter().copied().filter(adds).partition(|it| comes_again(ctx, undone, it, to));
+        let Some(last) = steps.iter().map(|it| it.gave).max() else { continue };
+        let mut again = undone.to_vec();
+        again.retain(|it| once.iter().all(|own| !std::ptr::eq(*own, *it)));
+        let then = match once.is_empty() {
+            true => Some(first),
+            false => before(ctx, &again).remove(&variable).flatten(),
+        };
+        let Some(then) = then else { continue };
+        again.retain(|it| it.gave <= last);
+        let sum = Sum { steps, way: again };
+        let now = ctx.state().held_by(variable.0).and_then(|it| it.get(name));
+        if !sum.is_count(ctx, name, &then, now) && !sum.records_work(ctx, name) {
+            values.insert(variable, Some(then));
+            sums.push(sum);
+        }
+    }
     if sums.iter().any(|it| it.has_other_inputs(ctx, &values)) {
         values.clear();
     }
     values
 }
 
-/// True if the file computes a variable from itself at a visit, and not from a decision.
-fn adds(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+/// True for a number, and for a table that a guard names. Any other list may be a record of the rounds.
+fn is_amount(ctx: &Ctx<'_>, name: &str, value: &Value) -> bool {
+    match value {
+        Value::List(_) => calls::is_guarded_by_name(ctx, name),
+        _ => matches!(value, Value::Number(_)),
+    }
+}
+
+/// True if later steps have added to what the first visit of a way adds. Then only a walk of that whole way adds each once.
+pub(in crate::back) fn lie_on_top(ctx: &Ctx<'_>, way: &[Visit]) -> bool {
+    let Some(first) = way.first().filter(|it| has_mapping_that_adds(ctx, it)) else { return false };
+    let all = way.iter().flat_map(|it| straight_back::with_runs(ctx.state(), it));
+    let own = of(ctx, &[first], first.element);
+    let all = of(ctx, &Vec::from_iter(all), first.element);
+    all.keys().any(|it| adds(ctx, first, &it.1) && !own.contains_key(it))
+}
+
+/// True if a mapping of the node itself adds to a variable that no called instance has changed.
+pub(super) fn has_mapping_that_adds(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    model::results(ctx.element(visit.element)).any(|name| {
+        let has_changed = |there: &Ctx<'_>| there.state().has_changed_since_start(name);
+        adds(ctx, visit, name)
+            && visit.called.iter().all(|it| called::inside(ctx, *it, has_changed) == Some(false))
+    })
+}
+
+/// The formulas with which an element computes a variable from itself, and not from a decision.
+fn formulas<'m>(
+    ctx: &Ctx<'m>,
+    element: ElementIndex,
+    name: &str,
+) -> impl Iterator<Item = &'m Expression> {
     let is_word = |it: &Arc<str>| {
         [DECISION, DECISIONS].contains(&&**it) || OUTCOME_VARIABLES.contains(&&**it)
     };
-    let mut formulas = ctx.model.building_on(name).into_iter();
-    formulas.any(|it| it.0 == visit.element && !ctx.model.read_by(it.1).any(is_word))
+    let (model, all) = (ctx.model, ctx.model.building_on(name).into_iter());
+    all.filter(move |it| it.0 == element && !model.read_by(it.1).any(is_word)).map(|it| it.1)
+}
+
+fn adds(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    formulas(ctx, visit.element, name).next().is_some()
 }
 
 /// True if all that a called instance has done to a variable would go back there, to the value that it had before.
@@ -61,39 +112,55 @@ fn adds_in_call(ctx: &Ctx<'_>, visit: &Visit, name: &Arc<str>, then: &Value) -> 
     visit.called.last().and_then(|it| called::inside(ctx, *it, goes_back)?).as_ref() == Some(then)
 }
 
-/// True if some steps have moved a number by at most one each.
-fn has_counted(then: &Value, now: Option<&Value>, steps: usize) -> bool {
-    let (Value::Number(then), Some(Value::Number(now))) = (then, now) else { return false };
-    let moves = [now.checked_sub(*then), then.checked_sub(*now)].map(Result::ok);
-    (1..=steps).any(|it| moves.contains(&Some(Decimal::from(it))))
+/// True if two numbers differ by a whole number, up to a limit.
+fn has_moved(one: &Value, other: &Value, limit: usize) -> bool {
+    let (Value::Number(one), Value::Number(other)) = (one, other) else { return false };
+    let moves = [other.checked_sub(*one), one.checked_sub(*other)].map(Result::ok);
+    (1..=limit).any(|it| moves.contains(&Some(Decimal::from(it))))
 }
 
-/// True if the formulas of a variable read another that may have given them a 1, such as the item of a run.
-fn may_add_ones(ctx: &Ctx<'_>, name: &str) -> bool {
-    let read = ctx.model.building_on(name).into_iter().flat_map(|it| ctx.model.read_by(it.1));
-    read.filter(|it| &***it != name).any(|it| {
-        let value = ctx.state().variable(Instance::ROOT_BRANCH, it);
-        value.is_none_or(|it| matches!(it, Value::List(_)) || *it == Value::from(1_i64))
+/// True if the formula of a variable has its step in it, and is not known to move a large number by more than one.
+fn may_count(ctx: &Ctx<'_>, name: &str, formula: &Expression) -> bool {
+    let moves_further = |sign: i64| {
+        let (from, near) = (Value::from(sign * FAR), Decimal::from(sign * NEAR));
+        let values = Variables::from([(name.into(), from.clone())]);
+        let made = evaluate::value_with(ctx, Instance::ROOT_BRANCH, formula, &values);
+        let Ok(made @ Value::Number(number)) = &made else { return false };
+        number.cmp(&near) == sign.cmp(&0) && *made != from && !has_moved(&from, made, 1)
+    };
+    (ctx.model.read_by(formula).all(|it| &**it == name)
+        || ctx.model.program(formula).constants().any(|it| *it == Value::from(1_i64)))
+        && ![1, -1].into_iter().any(moves_further)
+}
+
+/// An amount that an element computes from itself.
+pub(crate) fn amount_at<'m>(ctx: &Ctx<'m>, element: ElementIndex) -> Option<&'m str> {
+    model::results(ctx.element(element)).find(|name| {
+        ctx.state().variable(Instance::ROOT_BRANCH, name).is_some_and(|it| is_amount(ctx, name, it))
+            && formulas(ctx, element, name).any(|it| !may_count(ctx, name, it))
     })
 }
 
+/// False if the walk from a node does not lead to a step, or only by a no or an event that has happened once.
+fn comes_again(ctx: &Ctx<'_>, undone: &[&Visit], step: &Visit, to: ElementIndex) -> bool {
+    let is_event = |at: Point| match &ctx.element(at.element()).kind {
+        ElementKind::CatchEvent(catch) => is_sent(&catch.triggers),
+        ElementKind::BoundaryEvent { .. }
+        | ElementKind::ReceiveTask { .. }
+        | ElementKind::EventBasedGateway { .. } => true,
+        _ => ctx.model.start_of_event_sub_process(at.element()).is_some(),
+    };
+    let decided = undone.iter().filter(|it| it.gave <= step.gave && levels::is_decided(it));
+    decided.max_by_key(|it| it.gave).is_none_or(|it| levels::has_said_yes(ctx, it))
+        && reach_until(ctx.model.definition(), [Point::In(to)], is_event)
+            .contains(&Point::In(step.element))
+}
+
 impl Sum<'_> {
-    /// False if the walk from a node does not lead to a step, or only by a no or an event that has happened once.
-    fn comes_again(&self, ctx: &Ctx<'_>, to: ElementIndex) -> bool {
-        let is_event = |at: Point| match &ctx.element(at.element()).kind {
-            ElementKind::CatchEvent(catch) => is_sent(&catch.triggers),
-            ElementKind::BoundaryEvent { .. }
-            | ElementKind::ReceiveTask { .. }
-            | ElementKind::EventBasedGateway { .. } => true,
-            _ => ctx.model.start_of_event_sub_process(at.element()).is_some(),
-        };
-        let ahead = reach_until(ctx.model.definition(), [Point::In(to)], is_event);
-        let follows_yes = |step: &&Visit| {
-            let decided =
-                self.way.iter().filter(|it| it.gave <= step.gave && levels::is_decided(it));
-            decided.max_by_key(|it| it.gave).is_none_or(|it| levels::has_said_yes(ctx, it))
-        };
-        self.steps.iter().all(|it| ahead.contains(&Point::In(it.element)) && follows_yes(it))
+    /// True if each step has moved a number by at most one, as a formula says.
+    fn is_count(&self, ctx: &Ctx<'_>, name: &str, then: &Value, now: Option<&Value>) -> bool {
+        now.is_some_and(|now| has_moved(then, now, self.steps.len()))
+            && ctx.model.building_on(name).iter().any(|it| may_count(ctx, name, it.1))
     }
 
     /// What is added up behind a payment records that. So it does behind other work, unless a guard names it.

@@ -6,11 +6,15 @@ use expr::Value;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::Writer;
+use super::{Account, Writer};
 use crate::instance::{Holder, Instance, Place};
 
-/// Of a larger value only a digest is kept.
+/// Where a value is only compared, a digest stands for a larger one.
 const KEPT_BYTES_MAX: usize = 512;
+/// An earlier value is computed with and given back, so it stays whole up to this weight.
+const EARLIER_VALUE_BYTES_MAX: usize = 64 * 1024;
+/// Once the earlier values of an instance weigh this much, further ones are kept only to be compared.
+const EARLIER_VALUES_BYTES_MAX: usize = 1024 * 1024;
 /// How a digest begins.
 const DIGEST: &str = "\0sha256:";
 
@@ -20,7 +24,7 @@ pub(crate) struct Change {
     pub(crate) holder: Holder,
     pub(crate) writer: Option<Writer>,
     pub(crate) occasion: Occasion,
-    /// What they were before, in the form of [`kept`].
+    /// What they were before: whole if there was room, else in the form of [`kept`]. Compare them with [`stands_for`].
     pub(crate) before: Vec<(Arc<str>, Option<Value>)>,
 }
 
@@ -41,12 +45,12 @@ impl Change {
     }
 }
 
-/// The form in which the account keeps a value.
+/// The short form of a value, which is enough to compare it.
 pub(crate) fn kept(value: &Value) -> Value {
     if value.size_bytes() <= KEPT_BYTES_MAX {
         return value.clone();
     }
-    let digest = Sha256::digest(value.to_json().to_string());
+    let digest = Sha256::digest(value.canonical().to_json().to_string());
     let text: String = DIGEST.chars().chain(digest.iter().map(|byte| char::from(*byte))).collect();
     Value::from(text.as_str())
 }
@@ -54,6 +58,19 @@ pub(crate) fn kept(value: &Value) -> Value {
 /// True for a value of which [`kept`] has only the digest.
 pub(crate) fn is_digest(value: &Value) -> bool {
     matches!(value, Value::String(text) if text.starts_with(DIGEST))
+}
+
+/// True if an earlier value is this one, or its digest.
+pub(crate) fn stands_for(earlier: &Value, value: &Value) -> bool {
+    earlier == value || (is_digest(earlier) && *earlier == kept(value))
+}
+
+impl Account {
+    fn room_for_earlier_values(&self) -> usize {
+        let values = self.changes_since(0).flat_map(|it| &it.before).flat_map(|it| &it.1);
+        let mut sizes = values.map(Value::size_bytes);
+        sizes.try_fold(EARLIER_VALUES_BYTES_MAX, usize::checked_sub).unwrap_or(0)
+    }
 }
 
 impl Instance {
@@ -91,6 +108,18 @@ impl Instance {
         if account.began_at == 0 || !is_seen {
             return;
         }
+        let mut room = None;
+        let mut keep = |value: &Value| match value.size_bytes() {
+            ..=KEPT_BYTES_MAX => value.clone(),
+            size => {
+                let room = room.get_or_insert_with(|| account.room_for_earlier_values());
+                if size > EARLIER_VALUE_BYTES_MAX.min(*room) {
+                    return kept(value);
+                }
+                *room -= size;
+                value.clone()
+            }
+        };
         let before = names.iter().filter_map(|name| {
             let old = held.and_then(|it| it.get(name));
             // Nothing rests on a value that came after the last rest.
@@ -98,7 +127,7 @@ impl Instance {
             let is_it =
                 |it: &Change| it.holder == holder && it.before.iter().any(|it| it.0 == *name);
             (since > 0 && !account.changes_since(since).any(is_it))
-                .then(|| (name.clone(), old.map(kept)))
+                .then(|| (name.clone(), old.map(&mut keep)))
         });
         let before: Vec<_> = before.collect();
         if !before.is_empty() {

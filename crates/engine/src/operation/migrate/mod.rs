@@ -10,6 +10,7 @@
 mod inputs;
 mod mapping;
 mod objections;
+mod sums;
 mod waits;
 mod waived;
 
@@ -67,6 +68,7 @@ pub(crate) fn step(
     dispatch::follow(&mut ctx, before, stepper.command, stepper.terms, None)?;
     check_nodes(&versions, ctx.state(), version).map_err(refusal)?;
     check_calls(&versions, ctx.state()).map_err(refusal)?;
+    sums::check(&ctx, &versions).map_err(refusal)?;
     let (by, reason) = (act.operator.user.clone(), act.reason.clone());
     let dropped = versions.dropped(before);
     let named = dropped.iter().filter_map(|it| indexes.element(it.node())).collect();
