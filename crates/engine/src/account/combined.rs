@@ -6,6 +6,7 @@
 mod answers;
 pub(super) mod appeals;
 pub(crate) mod call_words;
+mod called_deputies;
 mod counts;
 mod grounds;
 mod hidden_words;

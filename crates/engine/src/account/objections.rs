@@ -10,8 +10,8 @@ use bpmn::{ElementIndex, Mode, OnReject};
 
 pub(crate) use self::same_request::{
     before_line_back, came_with_reject, could_answer, has_same_values, is_bookkeeping,
-    is_same_item, is_same_request, is_unchanged, mean_the_same, meaning, outlasts_initiator,
-    refusers, refusers_in,
+    is_same_item, is_same_request, is_unchanged, mean_the_same, outlasts_initiator, refusers,
+    refusers_in,
 };
 pub(crate) use self::turns::has_turns;
 use super::called::inside;

@@ -1,5 +1,6 @@
 //! What stops a request in one process stops it if a part of that lies in a call.
 
+use crate::guarded_results::script;
 use crate::one_account::Family;
 use crate::owed_people::says;
 use crate::support::model;
@@ -198,6 +199,30 @@ fn nobody_is_a_deputy_in_a_call_who_would_have_been_asked_anyway() {
     ] {
         let acts = format!("$ok=true; {HOUR}; [c] {HOUR}; [c] complete k user=kim");
         assert_eq!(after(&caller, &called, &acts), "rejected no", "{called}");
+    }
+}
+
+#[test]
+fn in_a_deputy_call_no_later_level_and_no_clerk_makes_up_for_an_approver() {
+    let caller = format!(
+        "a\n{VERDICT}\nflow a -> x\nboundary t on=a duration=PT1H -> c\nCALL -> x
+        xor x -> pay [= ok = true], no default\n{NO}"
+    );
+    let chain = format!(
+        "d\nuser d who.users==people[i] +onReject=line -> n\n{}\nxor y -> d [= i <= 2], e default",
+        script("n", "i", "i + 1", "y")
+    );
+    let clerk =
+        "d\nuser d who=dora -> e\nboundary t on=d duration=PT1H -> k\nuser k assignee=kim -> e";
+    for (called, act, last, wanted) in [
+        (&*chain, "complete d user=dora", "d", "pay"),
+        (&chain, "complete d user=dora decision=reject", "d", "rejected no"),
+        (clerk, HOUR, "k", "rejected no"),
+    ] {
+        let acts = format!(
+            r#"$ok=true $i=1 $people=["dora","kim"]; {HOUR}; [c] {act}; [c] complete {last} user=kim"#
+        );
+        assert_eq!(after(&caller, called, &acts), wanted, "{act}");
     }
 }
 

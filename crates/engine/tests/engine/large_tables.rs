@@ -31,12 +31,11 @@ fn started(steps: &str, variables: &str) -> Family {
 
 #[test]
 fn an_empty_cell_or_another_order_makes_no_new_request() {
-    // Of a table that is too large to keep, nobody knows what has changed.
-    for (length, if_changed) in [(1, "pay"), (600, "pay"), (20_000, "pay"), (30_000, "b")] {
+    for length in [1, 600, 20_000] {
         for (again, wanted) in [
             (table(&[1, 2, 2], length, r#","note":"""#), "b"),
             (table(&[2, 1, 2], length, ""), "b"),
-            (table(&[2, 1, 1], length, ""), if_changed),
+            (table(&[2, 1, 1], length, ""), "pay"),
         ] {
             let mut family = started(VOTE, &format!("$rows={}", table(&[1, 2, 2], length, "")));
             assert_eq!(after_reject(&mut family, &again), wanted, "{length}");
@@ -102,15 +101,6 @@ fn a_deep_object_is_compared_level_by_level() {
 }
 
 #[test]
-fn a_row_is_added_to_a_guarded_table_once() {
-    let fee = script("k", "rows", "append(rows, {price: 7})", "b");
-    let steps = VOTE.replace("start s -> b", &format!("start s -> k\n{fee}"));
-    let mut family = started(&steps, &format!("$rows={}", table(&[1], 600, "")));
-    family.caller("complete b user=bob decision=reject; complete s user=ines; complete b user=ann");
-    assert_eq!((&*family.state(), value(&family, "rows").matches(":7").count()), ("b", 1));
-}
-
-#[test]
 fn a_table_in_another_order_is_not_paid_again() {
     let text = "start s -> k\nuser k who=ann -> pay\njob pay pays=true paysFor=rows -> b\nuser b who=bob -> x
         xor x -> k [= decision = \"again\"], e default\nend e";
@@ -122,5 +112,20 @@ fn a_table_in_another_order_is_not_paid_again() {
         family.caller("complete-job pay; complete b user=bob decision=again");
         family.caller(&format!("complete k user=ann $rows={}", table(&prices, 1, "")));
         assert_eq!(family.state() == "pay", is_paid, "{}", family.state());
+    }
+}
+
+#[test]
+fn a_number_may_come_as_text_but_two_texts_are_not_one_number() {
+    for (first, again, wanted) in [
+        (r#"[{"n":"0100"},{"n":20}]"#, r#"[{"n":"20"},{"n":100}]"#, "b"),
+        (r#"[{"n":1234567890123456789}]"#, r#"[{"n":"1234567890123456789"}]"#, "b"),
+        (r#"[{"n":"4400.1"}]"#, r#"[{"n":"4400.10"}]"#, "pay"),
+    ] {
+        assert_eq!(
+            after_reject(&mut started(VOTE, &format!("$rows={first}")), again),
+            wanted,
+            "{again}"
+        );
     }
 }

@@ -2,13 +2,13 @@
 //! wrote last would win, and a value would outlive its task. So it is set anew where several decisions come
 //! together, and a branch reads only what was decided on its own way.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::said::{self, Said};
-use super::{weight_at, word_at};
+use super::{called_deputies, weight_at, word_at};
 use crate::account::weight::Weight;
 use crate::account::{
     Point, called, calls, can_approve, choices, derived, interrupted, rests, way, words,
@@ -280,40 +280,8 @@ fn is_deputy(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
             && !can_approve(ctx.model.definition(), Point::Out(it.element), Some(visit.element))
     };
     interrupted::has_approved(ctx, visit)
-        && all_agree_below(ctx, visit)
+        && called_deputies::all_agree(ctx, visit)
         && !ctx.state().visits_that_stand().iter().any(|it| follows(it.1))
-}
-
-/// True if each task of the instances that a visit has called has approved in the end, or has a deputy who has. The
-/// initiator may have done a task that is no approval.
-fn all_agree_below(ctx: &Ctx<'_>, call: &Visit) -> bool {
-    let all_agree = |there: &Ctx<'_>| {
-        let (file, visits) = (there.model.definition(), there.state().visits_that_stand());
-        let has_deputy = |task: &Visit| {
-            let behind = way::straight_on(file, Point::In(task.element));
-            let anyway = way::straight_on(file, Point::Out(task.element));
-            visits.iter().any(|(_, it)| {
-                let at = Point::In(it.element);
-                it.gave > task.gave
-                    && behind.contains(&at)
-                    && !anyway.contains(&at)
-                    && interrupted::has_approved(there, it)
-            })
-        };
-        let last = BTreeMap::from_iter(visits.iter().map(|it| ((it.0, it.1.element), it.1)));
-        let mut asked = last
-            .into_values()
-            .filter(|it| it.region.is_none() && choices::asks_people(there, it.element));
-        asked.all(|it| match &it.done {
-            Some(done) if way::is_unmarked(there.element(it.element)) => {
-                done.automatic.is_none() && words::is_approval(done.decision.as_deref())
-            }
-            Some(_) => interrupted::has_approved(there, it),
-            None if it.called.is_empty() => has_deputy(it),
-            None => all_agree_below(there, it),
-        })
-    };
-    call.called.iter().all(|it| called::inside(ctx, *it, all_agree) == Some(true))
 }
 
 fn binds(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {

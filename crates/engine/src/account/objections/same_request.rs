@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, OnReject};
-use expr::Value;
+use expr::{Decimal, Value};
 
 use super::turns;
 use crate::account::rests::{self, Changed};
@@ -17,7 +17,7 @@ use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::data::fields::types::is_empty;
 use crate::event::UndoneBy;
-use crate::instance::{Instance, OUTCOME_VARIABLES, Transition, Visit, is_digest};
+use crate::instance::{Instance, OUTCOME_VARIABLES, Transition, Visit};
 use crate::key::LocalId;
 
 /// Those who have refused. None if nothing is refused, and empty for a rejected call.
@@ -93,39 +93,46 @@ fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Ve
     found
 }
 
-/// True if two values differ only as a form and a program spell them. A digest can't show that they differ in more.
-pub(crate) fn mean_the_same(earlier: Option<&Value>, now: Option<&Value>) -> bool {
-    earlier == now
-        || earlier.is_some_and(is_digest)
-        || earlier.map_or(Value::Null, meaning) == now.map_or(Value::Null, meaning)
+/// True if two values differ only as a form and a program spell them: an empty field or unticked box is as good as none,
+/// also in a table, whose rows may be in any order, and a number may come as text.
+pub(crate) fn mean_the_same(one: Option<&Value>, other: Option<&Value>) -> bool {
+    match (one.filter(|it| is_filled(it)), other.filter(|it| is_filled(it))) {
+        (Some(Value::Number(number)), Some(Value::String(text)))
+        | (Some(Value::String(text)), Some(Value::Number(number))) => {
+            text.trim().parse().ok() == Some(*number)
+        }
+        (Some(Value::List(one)), Some(Value::List(other))) => {
+            let mut pairs = in_order(one).into_iter().zip(in_order(other));
+            one.len() == other.len() && pairs.all(|it| mean_the_same(Some(it.0), Some(it.1)))
+        }
+        (Some(Value::Context(one)), Some(Value::Context(other))) => {
+            let mut names = one.keys().chain(other.keys().filter(|it| !one.contains_key(*it)));
+            names.all(|it| mean_the_same(one.get(it), other.get(it)))
+        }
+        (one, other) => one == other,
+    }
 }
 
-/// A value in one spelling: an empty field or unticked box is null, also in a table, the rows of a table are sorted, and
-/// a figure is a number. Text with a leading zero or many digits is a name.
-pub(crate) fn meaning(value: &Value) -> Value {
-    const FIGURE_BYTES_MAX: usize = 18;
-    match value {
-        _ if is_empty(value) || *value == Value::Bool(false) => Value::Null,
-        Value::String(text) => {
-            let text = text.trim();
-            let is_name =
-                text.len() > FIGURE_BYTES_MAX || matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..]);
-            let figure = text.parse().ok().filter(|_| !is_name);
-            figure.map_or_else(|| value.clone(), |it| Value::Number(it).canonical())
+fn is_filled(value: &Value) -> bool {
+    !is_empty(value) && *value != Value::Bool(false)
+}
+
+/// The items of a list. The rows of a table are sorted by their plain cells, however those are spelt.
+fn in_order(items: &[Value]) -> Vec<&Value> {
+    let cell = |(name, value): (&Arc<str>, &Value)| match value {
+        Value::List(_) | Value::Context(_) => None,
+        _ => {
+            let text = value.canonical().to_text().to_string();
+            let figure = text.trim().parse().map(|it: Decimal| it.shortest().to_string());
+            is_filled(value).then(|| (name.clone(), figure.unwrap_or(text)))
         }
-        Value::List(items) => {
-            let mut items = Vec::from_iter(items.iter().map(meaning));
-            if items.iter().all(|it| matches!(it, Value::Context(_))) {
-                items.sort_by_cached_key(|it| it.to_json().to_string());
-            }
-            Value::List(items.into())
-        }
-        Value::Context(entries) => {
-            let entries = entries.iter().map(|(name, it)| (name.clone(), meaning(it)));
-            Value::Context(Arc::new(entries.filter(|it| it.1 != Value::Null).collect()))
-        }
-        _ => value.canonical(),
-    }
+    };
+    let mut items = Vec::from_iter(items);
+    items.sort_by_cached_key(|row| match row {
+        Value::Context(cells) => Vec::from_iter(cells.iter().filter_map(cell)),
+        _ => Vec::new(),
+    });
+    items
 }
 
 /// True if a reject at a node has brought the present value of a variable. It is the very value that was refused.

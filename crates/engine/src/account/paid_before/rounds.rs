@@ -246,15 +246,28 @@ fn value(ctx: &Ctx<'_>, branch: LocalId, path: &str) -> Option<Value> {
         Value::Context(members) => members.get(name),
         _ => None,
     });
-    let plain = match found?.canonical() {
+    Some(kept(&spelt_plainly(found?)?))
+}
+
+/// An item in one spelling, also in its parts, whose order does not count. None if it is empty.
+fn spelt_plainly(value: &Value) -> Option<Value> {
+    Some(match value {
         Value::Null => return None,
-        Value::Number(number) => Value::from(number.to_string().as_str()),
+        Value::Number(number) => Value::from(number.shortest().to_string().as_str()),
         Value::String(text) if text.trim().is_empty() => return None,
         Value::String(text) => Value::from(text.trim().to_lowercase().as_str()),
-        table @ Value::List(_) => crate::account::objections::meaning(&table),
-        other => other,
-    };
-    Some(kept(&plain))
+        Value::List(items) => {
+            let mut items = Vec::from_iter(items.iter().filter_map(spelt_plainly));
+            items.sort_by_cached_key(|it| it.to_json().to_string());
+            Value::List(items.into())
+        }
+        Value::Context(members) => {
+            let members =
+                members.iter().filter_map(|it| Some((it.0.clone(), spelt_plainly(it.1)?)));
+            Value::Context(std::sync::Arc::new(members.collect()))
+        }
+        other => other.clone(),
+    })
 }
 
 /// The payments that stand, also in calls, without that of a branch.

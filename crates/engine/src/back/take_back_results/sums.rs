@@ -27,13 +27,12 @@ struct Sum<'v> {
     way: Vec<&'v Visit>,
 }
 
-/// The amounts that these visits have computed from themselves, as they were before the steps that a new walk from a node
+/// The numbers that these visits have computed from themselves, as they were before the steps that a new walk from a node
 /// comes to. They go back only together, and only if it can compute them as the first did.
 pub(super) fn of(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier {
     let (mut values, mut sums) = (Earlier::new(), Vec::new());
     for (variable, first) in before(ctx, undone) {
-        let name = &variable.1;
-        let Some(first) = first.filter(|it| is_amount(ctx, name, it)) else { continue };
+        let (Some(first @ Value::Number(_)), name) = (first, &variable.1) else { continue };
         let adds = |it: &&Visit| adds(ctx, it, name) || adds_in_call(ctx, it, name, &first);
         let (steps, once): (Vec<_>, Vec<_>) =
             undone.iter().copied().filter(adds).partition(|it| comes_again(ctx, undone, it, to));
@@ -57,14 +56,6 @@ pub(super) fn of(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> Earlier 
         values.clear();
     }
     values
-}
-
-/// True for a number, and for a table that a guard names. Any other list may be a record of the rounds.
-fn is_amount(ctx: &Ctx<'_>, name: &str, value: &Value) -> bool {
-    match value {
-        Value::List(_) => calls::is_guarded_by_name(ctx, name),
-        _ => matches!(value, Value::Number(_)),
-    }
 }
 
 /// True if later steps have added to what the first visit of a way adds. Then only a walk of that whole way adds each once.
@@ -136,7 +127,7 @@ fn may_count(ctx: &Ctx<'_>, name: &str, formula: &Expression) -> bool {
 /// An amount that an element computes from itself.
 pub(crate) fn amount_at<'m>(ctx: &Ctx<'m>, element: ElementIndex) -> Option<&'m str> {
     model::results(ctx.element(element)).find(|name| {
-        ctx.state().variable(Instance::ROOT_BRANCH, name).is_some_and(|it| is_amount(ctx, name, it))
+        matches!(ctx.state().variable(Instance::ROOT_BRANCH, name), Some(Value::Number(_)))
             && formulas(ctx, element, name).any(|it| !may_count(ctx, name, it))
     })
 }
