@@ -153,17 +153,15 @@ fn a_call_is_a_deputy_only_if_all_in_it_agree() {
 }
 
 #[test]
-fn a_deputy_in_a_call_may_follow_the_initiator_or_another_deputy() {
+fn a_deputy_in_a_call_may_follow_a_task_of_the_initiator() {
     let caller = format!(
         "a\n{VERDICT}\nflow a -> x\nboundary t on=a duration=PT1H -> c\nCALL -> x
         xor x -> pay [= ok = true], no default\n{NO}"
     );
-    for (first, act) in [
-        ("user k assignee=ines -> d", "complete k user=ines"),
-        ("user k who=kim -> e\nboundary t on=k duration=PT1H -> d", HOUR),
-    ] {
-        let acts = format!("$ok=true; {HOUR}; [c] {act}; [c] complete d user=dora");
-        assert_eq!(after(&caller, &format!("k\n{first}\nuser d who=dora -> e"), &acts), "pay");
+    let acts = format!("$ok=true; {HOUR}; [c] complete k user=ines; [c] complete d user=dora");
+    for (hers, wanted) in [("assignee=ines", "pay"), ("who=ines", "rejected no")] {
+        let called = format!("k\nuser k {hers} -> d\nuser d who=dora -> e");
+        assert_eq!(after(&caller, &called, &acts), wanted);
     }
 }
 

@@ -110,7 +110,10 @@ fn a_table_in_another_order_is_not_paid_again() {
         family
             .caller(&format!("start by=ines $rows={}; complete k user=ann", table(&[1, 2], 1, "")));
         family.caller("complete-job pay; complete b user=bob decision=again");
-        family.caller(&format!("complete k user=ann $rows={}", table(&prices, 1, "")));
+        family.caller(&format!(
+            "complete k user=ann $rows={}",
+            table(&prices, 1, r#","urgent":false,"files":[]"#)
+        ));
         assert_eq!(family.state() == "pay", is_paid, "{}", family.state());
     }
 }
@@ -120,6 +123,7 @@ fn a_number_may_come_as_text_but_two_texts_are_not_one_number() {
     for (first, again, wanted) in [
         (r#"[{"n":"0100"},{"n":20}]"#, r#"[{"n":"20"},{"n":100}]"#, "b"),
         (r#"[{"n":1234567890123456789}]"#, r#"[{"n":"1234567890123456789"}]"#, "b"),
+        (r#"[{"of":{"id":1}},{"of":{"id":2}}]"#, r#"[{"of":{"id":"2"}},{"of":{"id":1}}]"#, "b"),
         (r#"[{"n":"4400.1"}]"#, r#"[{"n":"4400.10"}]"#, "pay"),
     ] {
         assert_eq!(

@@ -2,7 +2,6 @@
 //! node: a return, a line, a move or a new call.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use bpmn::{ElementIndex, OnReject};
 use expr::{Decimal, Value};
@@ -117,22 +116,31 @@ fn is_filled(value: &Value) -> bool {
     !is_empty(value) && *value != Value::Bool(false)
 }
 
-/// The items of a list. The rows of a table are sorted by their plain cells, however those are spelt.
+/// The items of a list. The rows of a table are sorted.
 fn in_order(items: &[Value]) -> Vec<&Value> {
-    let cell = |(name, value): (&Arc<str>, &Value)| match value {
-        Value::List(_) | Value::Context(_) => None,
-        _ => {
-            let text = value.canonical().to_text().to_string();
-            let figure = text.trim().parse().map(|it: Decimal| it.shortest().to_string());
-            is_filled(value).then(|| (name.clone(), figure.unwrap_or(text)))
-        }
-    };
     let mut items = Vec::from_iter(items);
-    items.sort_by_cached_key(|row| match row {
-        Value::Context(cells) => Vec::from_iter(cells.iter().filter_map(cell)),
-        _ => Vec::new(),
-    });
+    items.sort_by_cached_key(|it| matches!(it, Value::Context(_)).then(|| sort_key(it)));
     items
+}
+
+/// A text that is the same for values that mean the same.
+fn sort_key(value: &Value) -> String {
+    match value {
+        _ if !is_filled(value) => String::new(),
+        Value::List(items) => {
+            let mut keys = Vec::from_iter(items.iter().map(sort_key));
+            keys.sort_unstable();
+            keys.join(",")
+        }
+        Value::Context(cells) => {
+            let filled = cells.iter().filter(|it| is_filled(it.1));
+            Vec::from_iter(filled.map(|(name, it)| format!("{name}:{}", sort_key(it)))).join(",")
+        }
+        _ => {
+            let text = value.to_text().to_string();
+            text.trim().parse().map(|it: Decimal| it.shortest().to_string()).unwrap_or(text)
+        }
+    }
 }
 
 /// True if a reject at a node has brought the present value of a variable. It is the very value that was refused.

@@ -2,6 +2,7 @@
 //! one with another purpose, or one that always comes too, unless the flow has been again at a place on the way to the first.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use bpmn::ElementIndex;
 use expr::Value;
@@ -259,12 +260,12 @@ fn spelt_plainly(value: &Value) -> Option<Value> {
         Value::List(items) => {
             let mut items = Vec::from_iter(items.iter().filter_map(spelt_plainly));
             items.sort_by_cached_key(|it| it.to_json().to_string());
-            Value::List(items.into())
+            (!items.is_empty()).then(|| Value::List(items.into()))?
         }
         Value::Context(members) => {
-            let members =
-                members.iter().filter_map(|it| Some((it.0.clone(), spelt_plainly(it.1)?)));
-            Value::Context(std::sync::Arc::new(members.collect()))
+            let members = members.iter().filter(|it| *it.1 != Value::Bool(false));
+            let members = members.filter_map(|it| Some((it.0.clone(), spelt_plainly(it.1)?)));
+            Value::Context(Arc::new(members.collect()))
         }
         other => other.clone(),
     })
