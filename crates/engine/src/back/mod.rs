@@ -59,7 +59,7 @@ pub(crate) use rework::forget;
 pub(crate) use set_aside::{
     ahead_of, awaited, give_up_one, pass_again, pass_by, who_comes_back, with_joined,
 };
-pub(crate) use straight_back::{kept_payment, resume as resume_straight_back};
+pub(crate) use straight_back::{kept_payment, resume as resume_straight_back, with_kept_ways};
 pub(crate) use suspend::{hold, hold_called, release, resume, resume_after_end, suspend};
 pub(crate) use take_back_results::sums::amount_at;
 pub(crate) use take_back_results::take_back_outdated;

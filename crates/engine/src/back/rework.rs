@@ -5,12 +5,13 @@
 //! stays on the path. A rework line runs no compensation handlers. Only operations that go back do
 //! that.
 
-use bpmn::FlowIndex;
+use bpmn::{ElementIndex, FlowIndex};
 
-use super::leave;
-use crate::account;
+use super::{leave, take_back_results};
+use crate::account::{self, levels};
 use crate::ctx::Ctx;
 use crate::instance::Visit;
+use crate::is_refusal;
 use crate::key::LocalId;
 
 /// Cuts the active path of a branch that takes such a line, from the newest visit of its target on.
@@ -23,8 +24,25 @@ pub(crate) fn forget(ctx: &mut Ctx<'_>, branch: LocalId, flow: FlowIndex) {
     let path = &ctx.state().branch(branch).path;
     if let Some(at) = path.iter().rposition(|visit| visit.element == flow.target) {
         let from = round_before(ctx, path, at).unwrap_or(at);
+        let undone = leave::visits_from(ctx.state(), branch, from);
+        let undone = Vec::from_iter(undone.iter().map(|it| it.visit(ctx.state())));
+        let sums = is_sent_back(ctx, &undone, flow.target)
+            .then(|| take_back_results::of_sums(ctx, &undone, flow.target));
         leave::forget(ctx, branch, from);
+        if let Some(sums) = sums {
+            sums.give(ctx, &[]);
+        }
     }
+}
+
+/// True if a refusal sends a round back to the initiator's task. Then its line does what a return to her does. Any other
+/// loop may add to an amount on purpose.
+fn is_sent_back(ctx: &Ctx<'_>, round: &[&Visit], to: ElementIndex) -> bool {
+    let is_hers =
+        |it: &Visit| it.decided.iter().any(|it| ctx.state().initiator() == Some(&it.operator));
+    let last = round.iter().filter(|it| levels::is_decided(it)).max_by_key(|it| it.gave);
+    last.is_some_and(|it| !is_hers(it) && ctx.state().decision_at(it).is_some_and(is_refusal))
+        && round.iter().any(|it| it.element == to && is_hers(it))
 }
 
 /// Where the round before a visit began, if the visit lies on a line back and that round stands. Its decisions were

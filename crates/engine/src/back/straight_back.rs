@@ -171,7 +171,7 @@ pub(super) fn passed_over(state: &Instance, spot: Spot) -> usize {
 }
 
 /// These visits, with the ways that those among them keep which still wait to go straight back.
-pub(super) fn with_kept_ways<'v>(
+pub(crate) fn with_kept_ways<'v>(
     state: &'v Instance,
     visits: impl Iterator<Item = &'v Visit>,
 ) -> Vec<&'v Visit> {

@@ -98,16 +98,23 @@ pub(super) fn of_move<'v>(
     to: ElementIndex,
 ) -> GivenBack {
     let undone = Vec::from_iter(undone);
-    let (mut values, sums) = (before_reuse(ctx, &undone), sums::of(ctx, &undone, to));
-    values.extend(sums.clone());
-    given_back_with(ctx, values, |name, _| sums.keys().any(|it| &*it.1 == name))
+    with_sums(ctx, before_reuse(ctx, &undone), sums::of(ctx, &undone, to))
 }
 
-/// The same when the flow is to go straight back from a visit. The way behind it stays, so only what the visit
+/// A line for rework keeps all but the sums.
+pub(super) fn of_sums(ctx: &Ctx<'_>, undone: &[&Visit], to: ElementIndex) -> GivenBack {
+    with_sums(ctx, Earlier::new(), sums::of(ctx, undone, to))
+}
+
+/// If the flow is to go straight back from a visit, the way behind it stays. So only what the visit
 /// itself has counted or added is taken back.
 pub(super) fn own_counts(ctx: &Ctx<'_>, visit: &Visit) -> GivenBack {
     let own = straight_back::with_runs(ctx.state(), visit);
-    let (mut values, sums) = (counts::without(ctx, &own), sums::of(ctx, &own, visit.element));
+    with_sums(ctx, counts::without(ctx, &own), sums::of(ctx, &own, visit.element))
+}
+
+/// Sums go back even if they are guarded.
+fn with_sums(ctx: &Ctx<'_>, mut values: Earlier, sums: Earlier) -> GivenBack {
     values.extend(sums.clone());
     given_back_with(ctx, values, |name, _| sums.keys().any(|it| &*it.1 == name))
 }

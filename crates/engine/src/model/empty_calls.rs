@@ -36,7 +36,7 @@ pub(super) fn notices(model: &Model) -> Vec<ModelProblem> {
         element: Some(definition.element(at).id.clone()),
         position: definition.element(at).position,
         message: "it hands no variable to the process that it calls, so nobody there sees what is paid behind it".to_owned(),
-        hint: "Add <quorate:in variables=\"all\"/> to its extensionElements, or one quorate:in for each variable.".to_owned(),
+        hint: "Add <quorate:in variables=\"all\"/> to its extensionElements, or one quorate:in for each variable, and quorate:out for what may change there.".to_owned(),
         about: Box::default(),
     }
     };

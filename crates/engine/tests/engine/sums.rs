@@ -289,3 +289,42 @@ fn a_guard_who_is_asked_again_adds_once() {
         assert_eq!(value(&family, "amount"), wanted);
     }
 }
+
+#[test]
+fn a_migration_sees_the_fee_on_a_way_that_waits_to_be_passed_over() {
+    let file = |id| {
+        format!(
+            "start s -> a\nuser a who=max -> {id}\n{}\n{GUARD}",
+            script(id, "amount", "amount + 10", "b")
+        )
+    };
+    let mut family = Family::start(&file("fee"), IDLE);
+    family.caller("complete a user=max; return b user=bob to=a resubmit=straight_back");
+    let refusal = family.member(0).migrate(model(&file("charge"))).unwrap_err();
+    says(&refusal.to_string(), "send the mapping fee=charge");
+}
+
+#[test]
+fn a_line_for_rework_to_the_initiator_adds_the_fee_once() {
+    let text = format!(
+        "start s -> d\nuser d assignee=ines -> k\n{}\nuser b who=ann,bob +veto=bob +guarded=amount -> x
+        xor x -> d [= decision = \"reject\"] rework, pay default\njob pay pays=true -> e\nend e",
+        script("k", "amount", "amount + 10", "b")
+    );
+    let mut family = Family::start(&text, IDLE);
+    let round = "complete d user=ines; complete b user=bob decision=reject";
+    family.caller(&format!("{round}; {round}; complete d user=ines; complete b user=ann"));
+    assert_eq!([family.state(), value(&family, "amount")], ["b", "110"]);
+}
+
+#[test]
+fn what_is_added_to_answer_a_reject_stays_on_a_line_for_rework() {
+    let text = format!(
+        "start s -> b\nuser b who=bob +guarded=amount -> x\nxor x -> d [= decision = \"reject\"], pay default
+        user d assignee=ines -> k\n{}\njob pay pays=true -> e\nend e",
+        script("k", "amount", "amount + extra", "b rework")
+    );
+    let mut family = Family::start(&text, IDLE);
+    family.caller("complete b user=bob decision=reject; complete d user=ines $extra=40");
+    assert_eq!([family.state(), value(&family, "amount")], ["b", "140"]);
+}

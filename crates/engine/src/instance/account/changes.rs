@@ -6,7 +6,8 @@ use expr::Value;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::{Account, Writer};
+use super::Writer;
+use crate::event::IncidentCode;
 use crate::instance::{Holder, Instance, Place};
 
 /// Where a value is only compared, a digest stands for a larger one.
@@ -65,14 +66,6 @@ pub(crate) fn stands_for(earlier: &Value, value: &Value) -> bool {
     earlier == value || (is_digest(earlier) && *earlier == kept(value))
 }
 
-impl Account {
-    fn room_for_earlier_values(&self) -> usize {
-        let values = self.changes_since(0).flat_map(|it| &it.before).flat_map(|it| &it.1);
-        let mut sizes = values.map(Value::size_bytes);
-        sizes.try_fold(EARLIER_VALUES_BYTES_MAX, usize::checked_sub).unwrap_or(0)
-    }
-}
-
 impl Instance {
     /// True if a person has given a variable its present value.
     pub(crate) fn was_set_by_person(&self, name: &str) -> bool {
@@ -91,6 +84,16 @@ impl Instance {
         if self.account.rested_at == 0 {
             self.account.rested_at = self.revision;
         }
+    }
+
+    /// An instance that waits at a limit has none, because to clear a variable must make it smaller.
+    fn room_for_earlier_values(&self) -> usize {
+        if self.incidents().values().any(|it| it.code == IncidentCode::LimitExceeded) {
+            return 0;
+        }
+        let values = self.account.changes_since(0).flat_map(|it| &it.before).flat_map(|it| &it.1);
+        let mut sizes = values.map(Value::size_bytes);
+        sizes.try_fold(EARLIER_VALUES_BYTES_MAX, usize::checked_sub).unwrap_or(0)
     }
 
     /// Enters the present values of variables that are about to change.
@@ -112,7 +115,7 @@ impl Instance {
         let mut keep = |value: &Value| match value.size_bytes() {
             ..=KEPT_BYTES_MAX => value.clone(),
             size => {
-                let room = room.get_or_insert_with(|| account.room_for_earlier_values());
+                let room = room.get_or_insert_with(|| self.room_for_earlier_values());
                 if size > EARLIER_VALUE_BYTES_MAX.min(*room) {
                     return kept(value);
                 }

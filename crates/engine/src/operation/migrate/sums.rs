@@ -1,12 +1,14 @@
 //! What both versions add to an amount, such as a fee, is added once.
 
-use bpmn::ElementIndex;
+use std::mem::discriminant;
+
+use bpmn::{Element, ElementIndex};
 
 use super::waits::Versions;
-use crate::Model;
 use crate::account::{self, Point, straight_on};
-use crate::back::amount_at;
+use crate::back::{amount_at, with_kept_ways};
 use crate::ctx::Ctx;
+use crate::{Model, Visit};
 
 /// Refuses a migration that would add it twice, or not at all. `ctx` has the old version.
 pub(super) fn check(ctx: &Ctx<'_>, versions: &Versions<'_>) -> Result<(), String> {
@@ -25,19 +27,22 @@ pub(super) fn check(ctx: &Ctx<'_>, versions: &Versions<'_>) -> Result<(), String
         Vec::from_iter(from.into_iter().flat_map(|it| straight_on(model.definition(), it)))
     };
     let (in_new, in_old) = (ahead(versions.new, new.collect()), ahead(ctx.model, old));
-    let visits = state.visits_that_stand();
+    let standing = Vec::from_iter(state.visits_that_stand().into_iter().map(|it| it.1));
+    let walked = with_kept_ways(state, standing.iter().copied());
     for (step, name) in steps {
         let id = &ctx.element(step).id;
-        let has_added = visits.iter().any(|it| it.1.element == step && it.1.left > 0);
+        let is_done = |it: &&Visit| it.element == step && it.left > 0;
+        let has_added = standing.iter().any(is_done);
         let adding = Vec::from_iter(versions.new.building_on(name).into_iter().map(|it| it.0));
         let Some(kept) = indexes.element(step).filter(|it| adding.contains(it)) else {
             let known = ctx.model.building_on(name);
             let is_new =
                 |at: &&ElementIndex| known.iter().all(|it| indexes.element(it.0) != Some(**at));
-            if let Some(other) = adding.iter().find(is_new).filter(|_| has_added) {
-                let other = &versions.new.definition().element(*other).id;
-                return Err(format!(
-                    "{id} has added to {name}, and {other} could add to it again; if only its id is new, send the mapping {id}={other}, or else let the instance go on as it is"
+            if let Some(other) = adding.iter().find(is_new).filter(|_| walked.iter().any(is_done)) {
+                return Err(replaced(
+                    ctx.element(step),
+                    versions.new.definition().element(*other),
+                    name,
                 ));
             }
             continue;
@@ -53,4 +58,15 @@ pub(super) fn check(ctx: &Ctx<'_>, versions: &Versions<'_>) -> Result<(), String
         ));
     }
     Ok(())
+}
+
+fn replaced(old: &Element, new: &Element, name: &str) -> String {
+    let (id, other) = (&old.id, &new.id);
+    let mapping = match id != other && discriminant(&old.kind) == discriminant(&new.kind) {
+        true => format!("if only its id is new, send the mapping {id}={other}, or else "),
+        false => String::new(),
+    };
+    format!(
+        "{id} has added to {name}, and {other} could add to it again; {mapping}let the instance go on as it is"
+    )
 }
