@@ -282,7 +282,7 @@ pub(crate) fn is_guard(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
 }
 
 /// True for a guard, or a task that the file marks as one at which people approve.
-pub(super) fn is_approver(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+pub(crate) fn is_approver(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let it = ctx.element(element);
     is_guard(ctx, element) || (is_asking(it) && !way::is_unmarked(it))
 }

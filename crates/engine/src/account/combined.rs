@@ -221,6 +221,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         answers::skipped,
         grounds::spared,
         appeals::unheard,
+        appeals::turned_away,
         answers::wants_more,
     ];
     all.into_iter().find_map(|it| it(ctx, spot))

@@ -8,7 +8,7 @@
 mod stale;
 mod results;
 mod handed;
-mod unknown;
+pub(super) mod unknown;
 pub(super) mod rounds;
 pub(super) mod members;
 pub(super) mod overwritten;
@@ -400,7 +400,8 @@ impl<'w, 'a> Walk<'w, 'a> {
             let with = |more| evaluate::value_with(ctx, branch, asked, more).ok();
             let is_unknown =
                 ctx.model.has_bean_call(asked) || locals::reads_ended(ctx, branch, element, asked);
-            let differs = |it: &Stale| is_unknown || !it.is_known() || with(&now) != with(&then);
+            let is_same = || with(&now).is_some_and(|it| Some(it) == with(&then));
+            let differs = |it: &Stale| is_unknown || !it.is_known() || !is_same();
             causes.extend(self.values.cause(ctx.model.read_by(asked)).filter(differs));
         }
         causes.extend(self.taken(step, &then, &now));

@@ -57,7 +57,7 @@ const WHOLE: Interrupted<'_> = Interrupted {
 };
 
 /// The boundary event that has ended a visit.
-pub(super) fn event_behind(ctx: &Ctx<'_>, spot: Spot) -> Option<ElementIndex> {
+pub(crate) fn event_behind(ctx: &Ctx<'_>, spot: Spot) -> Option<ElementIndex> {
     let path = &ctx.state().branch(spot.branch).path;
     let event = path.get(spot.index + 1)?.element;
     ctx.element(path[spot.index].element).boundary.contains(&event).then_some(event)

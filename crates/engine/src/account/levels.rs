@@ -4,7 +4,7 @@
 
 pub(super) mod outdated;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind};
@@ -61,9 +61,11 @@ pub(super) fn before(ctx: &Ctx<'_>, spot: Spot) -> Vec<Spot> {
     }
     let way = state.way().into_iter().filter(|it| !state.is_of_another_run(it.0, spot.branch));
     let mut way = Vec::from_iter(way.map(|(branch, index)| Spot { branch, index }));
-    way.retain(|it| {
-        it.visit(state).gave < newest.gave && leads_to(ctx, it.visit(state), newest.element)
-    });
+    way.retain(|it| it.visit(state).gave < newest.gave);
+    let mut elements =
+        BTreeMap::from_iter(way.iter().map(|it| it.visit(state)).map(|it| (it.element, it)));
+    elements.retain(|_, it| leads_to(ctx, it, newest.element));
+    way.retain(|it| elements.contains_key(&it.visit(state).element));
     way.sort_by_key(|it| it.visit(state).gave);
     let (mut found, mut round) = (Vec::new(), Vec::new());
     let mut people = Vec::from_iter(newest.done.iter().flat_map(|it| &it.handlers));
@@ -112,7 +114,8 @@ pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) 
     let own = Vec::from_iter(own.map(|it| &**it));
     let is_of_round = |name: &str| {
         let mut changed = round.iter().flat_map(|it| changed_at(ctx, it));
-        is_guarded(name) || (!own.contains(&name) && changed.any(|it| **it == *name))
+        (is_guarded(name) && varies(ctx, node, name))
+            || (!own.contains(&name) && changed.any(|it| **it == *name))
     };
     let has_items = |count: &Arc<str>| {
         let mut read = model.building_on(count).into_iter().flat_map(|it| model.read_by(it.1));
@@ -133,6 +136,15 @@ pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) 
     };
     entered.filter(|it| !only_names(it)).flat_map(|it| changed_at(ctx, it)).any(|it| is_item(it))
         || made.iter().filter(|it| model.grows(it)).any(has_items)
+}
+
+/// True if a variable, or one that it is made of, has changed in any round of the loop around a node.
+fn varies(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let behind = can_reach(ctx.model.definition(), [Point::Out(node)], None);
+    let standing = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+    let mut in_loop =
+        standing.filter(|it| behind.contains(&Point::In(it.element)) && leads_to(ctx, it, node));
+    in_loop.any(|visit| changed_at(ctx, visit).any(|it| ctx.model.made_of(it).contains(name)))
 }
 
 /// True if somebody has said anything but yes in a branch of a fork, and not at a node itself. The rounds of that node

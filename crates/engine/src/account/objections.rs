@@ -1,6 +1,7 @@
 //! A person's no outlasts the round or call in which it was said. Neither their older approval nor their silence
 //! speaks over it.
 
+pub(crate) mod added_again;
 mod same_request;
 mod turns;
 
@@ -9,9 +10,9 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, Mode, OnReject};
 
 pub(crate) use self::same_request::{
-    before_line_back, came_with_reject, could_answer, has_same_values, is_bookkeeping,
-    is_same_item, is_same_request, is_unchanged, mean_the_same, outlasts_initiator, refusers,
-    refusers_in,
+    any_refusers, before_line_back, came_with_reject, could_answer, has_same_values,
+    is_bookkeeping, is_same_item, is_same_request, is_unchanged, mean_the_same, outlasts_initiator,
+    refusers, refusers_in,
 };
 pub(crate) use self::turns::has_turns;
 use super::called::inside;

@@ -1,8 +1,10 @@
 //! Whoever has refused, or was still to decide, is asked again when the request comes round, unless its new values or
 //! somebody else's decision lead another way. A flag or a count that is left from their round is no answer to them.
 
+mod events;
 mod leftovers;
 mod refused_request;
+mod same_values;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,12 +12,13 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, OnReject};
 use expr::Value;
 
-use self::refused_request::{is_new_request, is_passed_by};
+use self::events::{has_beaten_event, is_led_away};
+use self::refused_request::{binds, is_new_request, is_passed_by};
 use super::combined::appeals::guard_as_much;
 use super::recount::Retry;
 use super::{
-    Entry, Point, called, calls, choices, dropped, has_effect, interrupted, objections, waivers,
-    way,
+    Entry, Point, beside, called, calls, choices, dropped, has_effect, interrupted, objections,
+    waivers, way,
 };
 use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_retracted, refuses};
@@ -25,7 +28,7 @@ use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::element;
 use crate::event::{Automatic, DebtKind};
-use crate::instance::{Instance, Objection, Transition, Visit};
+use crate::instance::{Activity, Instance, Objection, Transition, Visit};
 use crate::key::{Key, LocalId};
 
 /// What people have last said at a node, if that is no approval.
@@ -40,6 +43,23 @@ struct LastWord {
     earlier: Option<Key>,
     /// False if they have returned the request, or said nothing. Then whatever people change may lead another way.
     is_refusal: bool,
+}
+
+impl LastWord {
+    /// A word of an earlier instance, as the word of the call in its caller. None if that makes the call for the first time.
+    fn in_caller(self, caller: &Ctx<'_>, call: &Activity) -> Option<Self> {
+        let last = *earlier_call::began_at(caller, call).first()?;
+        let above =
+            |it: &Key| called::inside(caller, *it, |it| Some(it.state().parent()?.instance))?;
+        let family = Vec::from_iter(std::iter::successors(self.earlier, above));
+        let own = objections::calls(caller).into_iter().find(|it| family.contains(&it.child));
+        Some(Self {
+            node: call.element,
+            at: own.map_or(last, |it| it.began_at),
+            earlier: None,
+            ..self
+        })
+    }
 }
 
 impl From<Objection> for LastWord {
@@ -71,7 +91,13 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         let has = if word.is_refusal { "has refused" } else { "was asked before" };
         Some(Entry { reason: Some(format!("{node} {has}, and {why}")), ..entry })
     };
-    words.into_iter().filter_map(debt).collect()
+    // Of the undone words of a node, one is enough.
+    let mut told = BTreeSet::new();
+    let debts = words.into_iter().filter_map(|word| Some((word, debt(word)?)));
+    debts
+        .filter(|(word, _)| word.spot.is_some() || told.insert((word.node, word.at == 0)))
+        .map(|it| it.1)
+        .collect()
 }
 
 /// The standing ones, and those that are undone.
@@ -83,8 +109,10 @@ fn last_words(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<LastWord> {
         state.activities().values().any(|it| it.element == no.node)
             || spots(state).any(|it| has_it(it.visit(state)))
     };
-    let undone = objections_of(ctx).filter(|it| !stands(it));
-    let mut found = Vec::from_iter(undone.map(LastWord::from));
+    let mut undone = same_values::refusals(ctx);
+    undone.extend(objections_of(ctx));
+    undone.retain(|it| !stands(it));
+    let mut found = Vec::from_iter(undone.into_iter().map(LastWord::from));
     if state.account().has_refusal() {
         let counts = |spot: &Spot| {
             to.is_none_or(|it| !way::are_apart(definition, state, spot.branch, it))
@@ -103,13 +131,13 @@ fn last_words(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<LastWord> {
 
 /// Those of the instances that earlier visits of this call have started. The newest that has a word at a node counts.
 fn of_earlier_calls(ctx: &Ctx<'_>) -> Vec<LastWord> {
-    let may_have_come_round =
-        |it: &Ctx<'_>| it.state().account().has_refusal() || it.state().account().cut_at() > 0;
-    if !calls::is_any_caller(ctx, &may_have_come_round) {
+    if !calls::is_any_caller(ctx, &earlier_call::may_have_come_round) {
         return Vec::new();
     }
-    let (mut found, mut known) = (Vec::new(), BTreeSet::new());
-    for earlier in earlier_call::all(ctx) {
+    let all = earlier_call::all(ctx);
+    let mut found = same_values::refusals_in_calls(ctx, &all);
+    let mut known = BTreeSet::new();
+    for earlier in all {
         called::inside(ctx, earlier, |there| {
             let here = |node| earlier_call::same_node(there, node, ctx);
             found.extend(objections_of(there).filter_map(|it| {
@@ -157,11 +185,20 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
         Some(rule) => *rule == Automatic::Skipped,
         None => choices::is_passed_by_skip(ctx, it) && it.called.is_empty(),
     };
-    if let Some(again) = visits.iter().rfind(|it| it.element == word.node && !is_skipped(it)) {
-        let is_empty =
-            again.done.iter().flat_map(|it| &it.automatic).any(dropped::is_rule_of_people)
-                && word.is_refusal
-                && !is_new_request(ctx, word, Instance::ROOT_BRANCH);
+    let has_refused_another = |it: &Visit| {
+        interrupted::has_refused(ctx, it)
+            && binds(ctx, word, Instance::ROOT_BRANCH)
+            && same_values::last_vote(ctx, word.node).is_none_or(refuses)
+            && !objections::has_same_values(ctx, Instance::ROOT_BRANCH, word.node, it.gave)
+    };
+    let is_asked =
+        |it: &Visit| it.element == word.node && !is_skipped(it) && !has_refused_another(it);
+    if let Some(again) = visits.iter().rfind(|it| is_asked(it)) {
+        let mut rules = again.done.iter().flat_map(|it| &it.automatic);
+        let is_empty = (rules.any(dropped::is_rule_of_people)
+            || way::had_no_runs(ctx.model.definition(), state, again))
+            && word.is_refusal
+            && !is_new_request(ctx, word, Instance::ROOT_BRANCH);
         return (is_empty && has_gone_on(ctx, word, again, &visits))
             .then(|| "nobody was asked there when the same request came back".to_owned());
     }
@@ -169,7 +206,10 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
     let own_way = way::straight_on(definition, Point::Out(word.node));
     let choices = later.iter().filter(|it| {
         let visit = it.visit(state);
-        (visit.decision.is_some() || visit.element == word.node)
+        (visit.decision.is_some()
+            || (visit.element == word.node && is_skipped(visit))
+            || is_led_away(ctx, word, **it)
+            || has_beaten_event(ctx, word, visit))
             && !own_way.contains(&Point::In(visit.element))
             && has_gone_on(ctx, word, visit, &visits)
     });
@@ -220,8 +260,17 @@ fn has_gone_on(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, later: &[&Visit]) 
 /// who follows anyway has to guard as much.
 fn stands_in(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, other: &Visit) -> bool {
     let (state, definition, at) = (ctx.state(), ctx.model.definition(), other.element);
-    let was_asked = state.decisions().at(at).any(|it| it.revision < word.at)
-        || objections::calls(ctx).iter().any(|it| it.call == at && it.at < word.at);
+    let was_asked_in = |it: &Ctx<'_>, at, until| {
+        it.state().decisions().at(at).any(|vote| vote.revision < until)
+            || objections::calls(it).iter().any(|it| it.call == at && it.at < until)
+    };
+    let in_earlier = |there: &Ctx<'_>| {
+        earlier_call::same_node(ctx, at, there).is_some_and(|it| was_asked_in(there, it, u64::MAX))
+    };
+    let was_asked = was_asked_in(ctx, at, word.at)
+        || word.earlier.is_some_and(|it| called::inside(ctx, it, in_earlier) == Some(true))
+        || has_beaten_event(ctx, word, other)
+        || (other.number > 1 && beside::of(ctx.model, word.node).contains(&at));
     if was_asked
         || !interrupted::has_approved(ctx, other)
         || way::are_side_by_side(state, choice, other)

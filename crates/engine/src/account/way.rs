@@ -139,6 +139,14 @@ pub(super) fn runs_of<'s>(state: &'s Instance, visit: &Visit) -> Vec<&'s Visit> 
     inside.filter(|it| it.element == visit.element).collect()
 }
 
+/// True for a repeated activity that is over without any run.
+pub(super) fn had_no_runs(definition: &Definition, state: &Instance, visit: &Visit) -> bool {
+    definition.element(visit.element).extras().repeat.is_some()
+        && visit.done.is_none()
+        && visit.left > 0
+        && visit.region.is_none_or(|it| state.region(it).branches.is_empty())
+}
+
 /// True for a branch in a run beside one of these.
 fn is_beside(state: &Instance, runs: &[LocalId], branch: LocalId) -> bool {
     runs.iter().any(|run| {
@@ -186,43 +194,44 @@ impl Point {
 
     /// The places that can come next.
     pub(crate) fn next(self, definition: &Definition) -> Vec<Self> {
+        let mut next = Vec::new();
+        self.push_next(definition, &mut next);
+        next
+    }
+
+    fn push_next(self, definition: &Definition, next: &mut Vec<Self>) {
         let it = definition.element(self.element());
         // No token comes to a compensation event, and no line leaves one.
-        let events = |host: &bpmn::Element| -> Vec<Self> {
-            let is_way = |it: &&ElementIndex| {
-                !matches!(&definition.element(**it).kind,
+        let is_way = |it: &&ElementIndex| {
+            !matches!(&definition.element(**it).kind,
                 ElementKind::BoundaryEvent { catch, .. } if catch.triggers.contains(&bpmn::Trigger::Compensation))
-            };
-            host.boundary.iter().filter(is_way).copied().map(Self::In).collect()
         };
+        let events =
+            |host| definition.element(host).boundary.iter().filter(is_way).copied().map(Self::In);
         match self {
             Self::In(element) => {
-                let mut next = events(it);
+                next.extend(events(element));
                 let ElementKind::SubProcess { kind, .. } = &it.kind else {
-                    next.push(Self::Out(element));
-                    return next;
+                    return next.push(Self::Out(element));
                 };
-                let inside = definition.indexed();
+                let (inside, known) = (definition.indexed(), next.len());
                 let begins = inside.filter(|(_, it)| {
                     it.parent == Some(element)
                         && it.incoming.is_empty()
                         && !matches!(it.kind, ElementKind::BoundaryEvent { .. })
                 });
                 next.extend(begins.map(|(index, _)| Self::In(index)));
-                if matches!(kind, SubProcessKind::AdHoc(_)) || next.len() == events(it).len() {
+                if matches!(kind, SubProcessKind::AdHoc(_)) || next.len() == known {
                     next.push(Self::Out(element));
                 }
-                next
             }
             Self::Out(element) => {
-                let after = reach::successors(definition, element);
-                let mut next: Vec<Self> =
-                    after.filter(|next| !it.boundary.contains(next)).map(Self::In).collect();
+                let (after, known) = (reach::successors(definition, element), next.len());
+                next.extend(after.filter(|next| !it.boundary.contains(next)).map(Self::In));
                 if let Some(parent) = it.parent {
-                    next.extend(next.is_empty().then_some(Self::Out(parent)));
-                    next.extend(events(definition.element(parent)));
+                    next.extend((next.len() == known).then_some(Self::Out(parent)));
+                    next.extend(events(parent));
                 }
-                next
             }
         }
     }
@@ -264,7 +273,7 @@ pub(crate) fn reach_until(
     let (mut found, mut todo) = (BTreeSet::new(), Vec::from_iter(from));
     while let Some(point) = todo.pop() {
         if !is_wall(point) && found.insert(point) {
-            todo.extend(point.next(definition));
+            point.push_next(definition, &mut todo);
         }
     }
     found

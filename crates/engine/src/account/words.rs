@@ -134,6 +134,11 @@ pub(crate) fn is_abstention(word: &str) -> bool {
     ["abstain", "abstained", "abstention", "弃权", "棄權"].contains(&plain(word).as_str())
 }
 
+/// True for a word that plainly asks for somebody higher.
+pub(super) fn escalates(word: &str) -> bool {
+    ["escalate", "escalated", "上报", "上報"].contains(&plain(word).as_str())
+}
+
 /// A word in lower case, with plain characters for the wide ones of a Chinese keyboard.
 fn plain(word: &str) -> String {
     let narrow = |it: char| match it {

@@ -60,13 +60,23 @@ fn at_call<T>(ctx: &Ctx<'_>, read: impl FnOnce(&Ctx<'_>, Call) -> Option<T>) -> 
         let state = caller.state();
         let finished = || {
             let mut all = state.way().into_iter().map(|(it, at)| (it, &state.branch(it).path[at]));
-            let (branch, visit) = all.find(|it| it.1.called.last() == Some(&own))?;
+            let (branch, visit) = all.find(|(_, it)| {
+                it.called.last() == Some(&own)
+                    || state.account().broken_off(it).is_some_and(|it| it.child == own)
+            })?;
             Some(Call { element: visit.element, branch, visit: visit.number })
         };
-        let may_have_earlier = !is_first_walk(state) || state.parent().is_some();
+        let may_have_earlier = may_have_come_round(caller) || state.parent().is_some();
         let open = state.activity(parent.call).map(Call::from);
         read(caller, open.or_else(|| may_have_earlier.then(finished)?)?)
     })?
+}
+
+/// False if an instance can't have made any call again for the same item.
+pub(crate) fn may_have_come_round(ctx: &Ctx<'_>) -> bool {
+    let has_runs = |it| ctx.element(it).extras().repeat.is_some();
+    let is_again = |call| ctx.state().visits(call) > 1 && !ctx.model.around(call).any(has_runs);
+    !is_first_walk(ctx.state()) || ctx.state().account().calls().any(is_again)
 }
 
 impl Earlier {
@@ -442,10 +452,12 @@ fn has_same_values(
                     && Earlier::of(ctx)
                         .is_some_and(|it| it.unchanged.contains(&there.state().key())))
         };
+        let sums = objections::added_again::since_call(ctx, other);
         let mut differing =
             now.iter().filter(|it| !objections::mean_the_same(then.get(it.0), Some(it.1)));
         !differing.any(|it| {
             counts(it.0)
+                && !sums.contains(&**it.0)
                 && !is_of_approvers(it)
                 && !OUTCOME_VARIABLES.contains(&&**it.0)
                 && **it.0 != *DECISION

@@ -61,7 +61,7 @@ pub(crate) use set_aside::{
 };
 pub(crate) use straight_back::{kept_payment, resume as resume_straight_back, with_kept_ways};
 pub(crate) use suspend::{hold, hold_called, release, resume, resume_after_end, suspend};
-pub(crate) use take_back_results::sums::amount_at;
+pub(crate) use take_back_results::sums;
 pub(crate) use take_back_results::take_back_outdated;
 pub(crate) use target::Spot;
 pub(crate) use undo::{Held, start as start_undoing};

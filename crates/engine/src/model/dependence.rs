@@ -34,6 +34,13 @@ impl Model {
         found
     }
 
+    /// True if the file sets a variable, and never reads anything for that.
+    pub(crate) fn is_only_given_constants(&self, name: &str) -> bool {
+        let all = self.derivations.get_or_init(|| self.find_derivations());
+        let mut own = all.iter().filter(|it| it.made == name).peekable();
+        own.peek().is_some() && own.all(|it| it.sources.as_ref().is_some_and(Vec::is_empty))
+    }
+
     /// These variables, with the fields that follow from them by the form.
     pub(crate) fn with_fields(&self, mut names: BTreeSet<String>) -> BTreeSet<String> {
         for field in self.form().order.iter().map(|it| &self.definition.form[it.0]) {

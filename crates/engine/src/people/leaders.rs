@@ -48,6 +48,11 @@ pub(super) fn up_to(
     }
     found.gaps.extend(forgotten(directory, &person, &chain, count));
     let end = end_of(directory, &person, &chain);
+    let end = chain
+        .last()
+        .filter(|_| !end.forbids_pass())
+        .and_then(|it| below_head(directory, it))
+        .unwrap_or(end);
     let is_reached = chain.iter().any(has_title)
         || match level {
             Some(level) => levels(level) <= chain.len(),
@@ -201,6 +206,19 @@ fn may_be_head(directory: &Directory, person: &str) -> bool {
         Some(leader) => leader == person,
         None => tops.any(|it| it.leader.as_deref() == Some(person)),
     }
+}
+
+/// The gap if somebody has no leader, although the directory plainly shows another head of the company.
+fn below_head(directory: &Directory, last: &str) -> Option<Gap> {
+    if may_be_head(directory, last) || directory.leader_of(last).is_some() {
+        return None;
+    }
+    let tops = Vec::from_iter(directory.departments.values().filter(|it| it.parent.is_none()));
+    let of_only_top = tops.first().filter(|_| tops.len() == 1).and_then(|it| it.leader.as_deref());
+    let own = directory.people.iter().filter(|it| it.1.leader.as_ref() == Some(it.0));
+    let mut heads = of_only_top.into_iter().chain(own.map(|it| it.0.as_str()));
+    let head = heads.find(|it| directory.is_active(it) && may_be_head(directory, it))?;
+    Some(wrong_leader(&format!("{last} has no leader, but the head of the company is {head}")))
 }
 
 fn circle(last: &str) -> Gap {

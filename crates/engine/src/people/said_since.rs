@@ -1,13 +1,13 @@
 //! What an earlier approval can't have answered, here or in called processes: what was said after it, or beside it.
 
-use bpmn::Dedupe;
+use bpmn::{Dedupe, ElementIndex};
 
 use super::{Desk, earlier_work};
 use crate::account::weight::{self, Weight};
-use crate::account::{Point, called, can_approve};
+use crate::account::{Point, called, can_approve, can_reach, choices, interrupted};
 use crate::back::Spot;
 use crate::ctx::Ctx;
-use crate::instance::{Instance, Visit};
+use crate::instance::{Instance, Transition, Visit};
 use crate::key::LocalId;
 use crate::{is_refusal, is_yes};
 
@@ -23,7 +23,7 @@ pub(super) fn needs_new_answer(
         let mut decisions = there.state().decisions().iter().filter(|it| it.undone.is_none());
         decisions.any(|it| match it.operator == person {
             true => it.decision.as_deref().is_some_and(|it| !is_yes(it)),
-            false => dedupe != Dedupe::All,
+            false => dedupe != Dedupe::All || is_refusal_for(there.state(), it, person),
         })
     };
     let way = earlier_work::on_the_way(state, desk.branch);
@@ -34,16 +34,29 @@ pub(super) fn needs_new_answer(
             visit.element == desk.element
                 || can_approve(ctx.model.definition(), Point::In(desk.element), Some(visit.element))
         };
-        let has_refused = visit
-            .decided
-            .iter()
-            .any(|it| it.operator == person && it.decision.as_deref().is_some_and(is_refusal));
+        let has_refused = visit.decided.iter().any(|it| is_refusal_for(state, it, person));
         (is_later && at_any_depth(ctx, visit, &comes_between))
             || (has_refused && !leads_to(state, *spot, branch))
-            || (objects(ctx, &way, *spot)
+            || ((objects(ctx, &way, *spot) || has_escalated(ctx, *spot, desk.element))
                 && (is_later || !leads_to(state, *spot, branch))
                 && would_overrule())
     })
+}
+
+/// True for a refusal of a person, or of somebody who has had their place.
+pub(super) fn is_refusal_for(state: &Instance, vote: &Transition, person: &str) -> bool {
+    vote.decision.as_deref().is_some_and(is_refusal)
+        && state.in_same_place(vote.element, &vote.operator).any(|it| it == person)
+}
+
+/// True if an event has cut off an approver, and only that leads to a task.
+fn has_escalated(ctx: &Ctx<'_>, spot: Spot, task: ElementIndex) -> bool {
+    let host = spot.visit(ctx.state()).element;
+    let is_its_approver = |it| ctx.model.is_inside(it, host) && choices::is_approver(ctx, it);
+    interrupted::event_behind(ctx, spot).is_some()
+        && ctx.model.indices().any(is_its_approver)
+        && !can_reach(ctx.model.definition(), [Point::Out(host)], Some(host))
+            .contains(&Point::In(task))
 }
 
 fn leads_to(state: &Instance, spot: Spot, branch: LocalId) -> bool {

@@ -27,6 +27,7 @@ mod rejects_in_calls;
 mod same_request;
 mod refused_requests;
 mod sums;
+mod between_rounds;
 mod large_tables;
 mod across_calls;
 mod approvers_changes;

@@ -40,6 +40,20 @@ impl Meaning {
         self.answer.value == Value::Null
     }
 
+    /// False if earlier lines that have found it missing would have led a refusal another way.
+    fn lets_refusal_come_to(&self, ctx: &Ctx<'_>, spot: Spot) -> bool {
+        let path = &ctx.state().branch(spot.branch).path[..spot.index];
+        let since_task = path.iter().rev().take_while(|it| !has_people(ctx, it));
+        since_task.filter_map(|it| Some((it, it.decision.as_ref()?))).all(|(visit, choice)| {
+            let mut values = choice.inputs.clone();
+            let read = values.insert(self.answer.name.clone(), self.refusal.clone());
+            self.answer.node.is_some()
+                || choices::read_at(ctx, visit.element).all(|it| *it != self.answer.name)
+                || read.is_some_and(|it| it != Value::Null)
+                || choices::would_take(ctx, spot.branch, visit, Some(&values)).is_empty()
+        })
+    }
+
     /// The debt of a visit that has left out a guard for it.
     fn debt(&self, ctx: &Ctx<'_>, spot: Spot, what: &str, retry: Option<Retry>) -> Option<Entry> {
         let Answer { name, node, value, .. } = &self.answer;
@@ -76,11 +90,7 @@ pub(super) fn skipped(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
     let has_nobody = match &visit.done {
         Some(done) => done.automatic == Some(Automatic::Nobody),
-        None => {
-            ctx.element(visit.element).extras().repeat.is_some()
-                && visit.left > 0
-                && visit.region.is_none_or(|it| state.region(it).branches.is_empty())
-        }
+        None => way::had_no_runs(ctx.model.definition(), state, visit),
     };
     let is_guard = || !rules_of(ctx, visit.element).guarded.is_empty();
     let lists = (has_nobody && is_guard()).then(|| ctx.model.asks_at(visit.element));
@@ -110,7 +120,9 @@ fn skipped_by<'a>(ctx: &Ctx<'a>, spot: Spot, skip: Skip<'a>) -> Option<Entry> {
                 || later.iter().any(stands_in)
         };
         // A missing answer may be meant to go the way of a refusal.
-        let is_refused = it.is_missing() && holds(skip, &with(&it.refusal));
+        let is_refused = it.is_missing()
+            && holds(skip, &with(&it.refusal))
+            && it.lets_refusal_come_to(ctx, spot);
         let is_passed =
             |it: &&Visit| brings_payment(ctx, it.element) || (!is_refused && is_goal(ctx, it));
         holds(skip, &with(&it.answer.value))
@@ -290,8 +302,9 @@ fn left_out(
         return None;
     }
     // A missing answer may be meant to go the way of a refusal.
-    let is_refused =
-        meaning.is_missing() && chosen(&with(&meaning.refusal)).as_ref() == Some(&choice.flows);
+    let is_refused = meaning.is_missing()
+        && chosen(&with(&meaning.refusal)).as_ref() == Some(&choice.flows)
+        && meaning.lets_refusal_come_to(ctx, spot);
     let later = way::since(definition, ctx.state(), visit);
     let taken = choice.flows.iter().map(|it| Point::In(definition.flow(*it).target));
     let ahead = can_reach(definition, taken, Some(visit.element));

@@ -11,13 +11,14 @@ use super::said::{self, Said};
 use super::{call_words, unread};
 use crate::account::recount::Retry;
 use crate::account::{
-    Entry, Point, called, calls, can_approve, can_reach, choices, interrupted, refusals, tokens,
-    way, weight, words,
+    Entry, Point, called, calls, can_approve, can_reach, choices, interrupted, objections,
+    refusals, tokens, way, weight, words,
 };
+use crate::approval::lost_refusals::refuses;
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::event::{Automatic, Done, VotePart};
-use crate::instance::{Activity, Transition, Visit};
+use crate::instance::{Activity, DECISION, Transition, Visit};
 use crate::{is_refusal, people};
 
 /// The debt of a task that has passed without asking anybody, if only a refusal has led there, and the flow has come
@@ -36,7 +37,8 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let mut earlier = spots_before(ctx, spot).into_iter().filter(|it| current.contains(it));
     let (refused, what) = earlier.find_map(|it| {
         let refusal = refusals::lines_that_read(ctx, it).map(|lines| (lines, "refusal"));
-        let word = || Some((lines_that_escalate(ctx, it, visit).filter(|_| !is_silent)?, "word"));
+        let needs_person = |_: &Spot| !is_silent || has_unanswered_reject(ctx, it);
+        let word = || Some((lines_that_escalate(ctx, it, visit).filter(needs_person)?, "word"));
         let event = || Some((event_that_escalates(ctx, it, visit)?, "event"));
         let (lines, what) = refusal.or_else(word).or_else(event)?;
         is_unheard(ctx, it, lines, visit).then_some((it, what))
@@ -49,6 +51,36 @@ pub(super) fn unheard(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
         || visit.done.iter().any(|it| it.automatic == Some(Automatic::Skipped)))
         && back::way_back_to(state, spot) == Some(spot);
     unread(ctx, spot, Vec::new(), told, (!asks_then).then_some(Retry::Impossible))
+}
+
+/// The debt of an approver's word that plainly asks for somebody higher, if the lines have led it to a payment like a yes.
+pub(super) fn turned_away(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let word = visit.done.as_ref()?.decision.as_deref().filter(|it| words::escalates(it))?;
+    let later = way::since(ctx.model.definition(), state, visit);
+    let is_paying_step = |it: &&Visit| {
+        let source = ctx.element(it.element);
+        way::pays(source) && !way::is_decision(source)
+    };
+    // A word that a variable hides has a debt of its own.
+    let is_owed = ctx.model.compares_with(word)
+        && state.changed_at(DECISION) <= visit.left
+        && choices::is_approver(ctx, visit.element)
+        && !visit.decided.iter().any(|it| said::is_hers(ctx, it))
+        && later.iter().any(is_paying_step)
+        && !later.iter().any(|it| choices::is_approver(ctx, it.element))
+        && weight::goes_as_approval(ctx, visit.element, word);
+    let node = &ctx.element(visit.element).id;
+    let told = format!("`{word}` at {node} is no yes, and the lines have led it to nobody else");
+    is_owed.then(|| unread(ctx, spot, vec![word.to_owned()], told, None))?
+}
+
+/// True if a deadline has ended a task in which somebody had rejected the request, in this round or an earlier one.
+fn has_unanswered_reject(ctx: &Ctx<'_>, task: Spot) -> bool {
+    let visit = task.visit(ctx.state());
+    visit.done.iter().any(|it| it.automatic == Some(Automatic::Deadline))
+        && (visit.decided.iter().any(|it| refuses(it))
+            || objections::needs_person(ctx, task.branch, visit.element))
 }
 
 /// The boundary event that has ended the task of an approver, if it has led to a task without people.

@@ -12,11 +12,14 @@ use crate::account::recount::with_addition;
 use crate::account::way::{are_apart, is_decision};
 use crate::account::{Entry, Point, called, can_approve, choices};
 use crate::back::Spot;
+use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
+use crate::data::evaluate::DECISIONS;
+use crate::flow::route;
 use crate::instance::Visit;
-use crate::model;
 use crate::model::readers::Reader;
+use crate::{APPROVE, REJECT, model};
 
 /// The way to the lines of a visit.
 struct Way<'c, 'a> {
@@ -148,7 +151,24 @@ impl<'c> Way<'c, '_> {
                 && !self.is_replaced(**it)
                 && counted.insert(self.visit(**it).gave)
         });
-        new.count() > 0 || sources.is_empty()
+        new.count() > 0 || sources.is_empty() || self.counts_refusals(step)
+    }
+
+    /// True for a step that reads no answer, behind lines that lead there if all refuse, and not if all approve.
+    fn counts_refusals(&self, step: Spot) -> bool {
+        let (ctx, own) = (self.ctx, self.visit(step).element);
+        let leads_here = |word: &str| {
+            let lines = ctx.state().branch(step.branch).path[..step.index].last()?;
+            let choice = lines.decision.as_ref().filter(|it| it.inputs.len() == 1)?;
+            let Value::Context(words) = choice.inputs.get(DECISIONS)? else { return None };
+            let words = words.keys().map(|it| (it.clone(), word.into())).collect();
+            let values = Variables::from([(DECISIONS.into(), Value::Context(Arc::new(words)))]);
+            let other = route::choose(ctx, step.branch, lines.element, &values).ok()??;
+            Some(other.flows == choice.flows)
+        };
+        !is_decision(ctx.element(own))
+            && ctx.model.readers_at(Point::Out(own)).is_empty()
+            && [REJECT, APPROVE].map(leads_here) == [Some(true), Some(false)]
     }
 
     /// The tasks and calls whose answers a step has read, or the gateway right before it.

@@ -313,7 +313,7 @@ impl Walk<'_, '_> {
 }
 
 /// True if a job or a call has answered with a variable.
-pub(super) fn was_answered(ctx: &Ctx<'_>, name: &str) -> bool {
+pub(in crate::account) fn was_answered(ctx: &Ctx<'_>, name: &str) -> bool {
     ctx.state().effects().records().values().any(|it| it.answered.contains(name))
 }
 

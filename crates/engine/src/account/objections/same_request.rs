@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, OnReject};
 use expr::{Decimal, Value};
 
-use super::turns;
+use super::{added_again, turns};
 use crate::account::rests::{self, Changed};
 use crate::account::words::EVERY;
 use crate::account::{by_people, called, calls, choices, derived, interrupted, locals, way};
@@ -15,7 +15,7 @@ use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::data::fields::types::is_empty;
-use crate::event::UndoneBy;
+use crate::event::{Automatic, UndoneBy};
 use crate::instance::{Instance, OUTCOME_VARIABLES, Transition, Visit};
 use crate::key::LocalId;
 
@@ -69,7 +69,8 @@ pub(crate) fn has_same_values(
 }
 
 /// The changes that could. Only what its node guards can, if that guards anything. Another spelling of a value can't, nor
-/// can the bookkeeping of the file, a new answer that nothing reads or, if only others guard, the unguarded note of a clerk.
+/// can the bookkeeping of the file, a fee that it has added again, a new answer that nothing reads or, if only others guard,
+/// the unguarded note of a clerk.
 fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Vec<Changed> {
     let is_guard = choices::is_guard(ctx, node);
     let is_note = |it: &Changed| {
@@ -81,6 +82,8 @@ fn answers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, since: u64) -> Ve
     };
     let mut found = rests::changed(ctx.state(), branch, since, 0);
     found.retain(|it| !mean_the_same(it.old(), ctx.state().variable(branch, &it.name)));
+    let sums = added_again::among(ctx, (node, since), &found);
+    found.retain(|it| !sums.contains(&*it.name));
     found.retain(|it| match is_guard {
         true => {
             could_answer_guard(ctx, node, &it.name)
@@ -173,9 +176,15 @@ pub(crate) fn is_unchanged(ctx: &Ctx<'_>, since: u64) -> bool {
     rests::changed(ctx.state(), root, since, 0).iter().all(|it| is_bookkeeping(ctx, root, &it.name))
 }
 
-/// True for a count, a flag or an outcome that the file has set.
+/// True for a count, a flag, a status or an outcome that the file has set.
 pub(crate) fn is_bookkeeping(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
-    let is_flag = matches!(ctx.state().variable(branch, name), Some(Value::Bool(_)));
+    let is_status = || {
+        matches!(ctx.state().variable(branch, name), Some(Value::String(_)))
+            && ctx.model.field(name).is_none()
+            && ctx.model.is_only_given_constants(name)
+            && ctx.model.made_of(name).iter().all(|it| !choices::is_guarded(ctx, it))
+    };
+    let is_flag = matches!(ctx.state().variable(branch, name), Some(Value::Bool(_))) || is_status();
     OUTCOME_VARIABLES.contains(&name)
         || ((is_flag || ctx.model.builds_on(name) || ctx.model.stands_for_decisions(name))
             && calls::computed(ctx).contains(name)
@@ -191,9 +200,11 @@ pub(crate) fn outlasts_initiator(ctx: &Ctx<'_>, node: ElementIndex, at: u64) -> 
 /// Who has refused the very request that a branch has at a node, here or in an earlier instance of this call. With
 /// `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Refusers {
-    if rules_of(ctx, node).on_reject == OnReject::Line {
-        return None;
-    }
+    (rules_of(ctx, node).on_reject != OnReject::Line).then(|| any_refusers(ctx, branch, node))?
+}
+
+/// The same, whatever `onReject` says.
+pub(crate) fn any_refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Refusers {
     let (state, mut found) = (ctx.state(), None);
     for earlier in earlier_call::with_same_request(ctx, node).into_iter().rev() {
         called::inside(ctx, earlier, |there| refusers_in(ctx, node, there, &mut found));
@@ -271,6 +282,15 @@ pub(crate) fn refusers_in(
     }
 }
 
+/// True if a deadline has ended a task with a word that is no yes, and no approver has decided instead.
+fn is_timed_out(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let mut done = visit.done.iter().filter(|it| it.automatic == Some(Automatic::Deadline));
+    let stands_in =
+        |it: &Visit| choices::is_approver(ctx, it.element) && interrupted::has_approved(ctx, it);
+    done.any(|it| it.decision.as_deref().is_some_and(|it| !crate::is_yes(it)))
+        && !way::since(ctx.model.definition(), ctx.state(), visit).into_iter().any(stands_in)
+}
+
 /// What a person has said at a node, or the node as a whole.
 enum Say<'s> {
     Refuses(&'s str),
@@ -308,7 +328,7 @@ fn follow(
             let people = visit.decided.iter().filter(|it| refuses(it));
             says.extend(people.map(|it| (visit.gave, Say::Refuses(&it.operator))));
             says.push((visit.gave, Say::IsRefused));
-        } else if !state.is_let_go() {
+        } else if !state.is_let_go() && !is_timed_out(ctx, visit) {
             says.push((visit.gave, Say::IsApproved(visit)));
         }
     }

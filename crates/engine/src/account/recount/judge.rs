@@ -49,7 +49,7 @@ impl Recount<'_, '_> {
         let differing = asked.filter(|it| {
             let [now, then] =
                 both.each_ref().map(|all| evaluate::value_with(ctx, spot.branch, it, all).ok());
-            now != then
+            now.is_none() || now != then
         });
         let mut read: Names = differing.flat_map(|it| ctx.model.read_by(it)).cloned().collect();
         if !read.is_empty() {

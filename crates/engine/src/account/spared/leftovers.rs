@@ -8,11 +8,11 @@ use expr::Value;
 
 use super::refused_request::binds;
 use super::{LastWord, is_hers, spots};
+use crate::account::derived::unknown::was_answered;
 use crate::account::paid_before::rounds::is_key_of_payment;
 use crate::account::{
     Point, by_people, calls, choices, has_effect, interrupted, objections, rests, way,
 };
-use crate::approval::earlier_call;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
@@ -61,7 +61,7 @@ fn picks_item(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
 }
 
 /// The flags and counts that have changed, as they were at each step before a refusal. If the guard of a payment has refused
-/// the same values, whatever people have changed is among them. The newer decisions of others are not.
+/// the same values, whatever people and workers have changed is among them. The newer decisions of others are not.
 fn own(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
     let state = ctx.state();
     let is_same = binds(ctx, word, branch);
@@ -81,15 +81,30 @@ fn own(ctx: &Ctx<'_>, word: LastWord, branch: LocalId) -> Vec<Variables> {
             ctx.model.definition().elements.iter().filter(|it| computed::has_worker(it));
         workers.any(|it| model::results(it).any(|it| it == name))
     };
+    // Lines may have chosen it for what people have changed.
+    let is_new_status = |name: &str| {
+        let mut changes = state.account().changes_at(word.at + 1).filter(|it| it.1.is_by_person());
+        !is_same
+            && matches!(state.variable(branch, name), Some(Value::String(_)))
+            && ctx.model.is_only_given_constants(name)
+            && changes.next().is_some_and(|it| it.0 < state.changed_at(name))
+    };
+    let is_from_outside = |name: &str| {
+        by_people::have_set(ctx, name)
+            || (was_answered(ctx, name)
+                && !ctx.model.builds_on(name)
+                && !picks_item(ctx, word.node, name))
+    };
     let is_left = |it: &rests::Changed| {
         let is_of_file = || {
             objections::is_bookkeeping(ctx, branch, &it.name)
                 && !picks_item(ctx, word.node, &it.name)
                 && !is_answer(&it.name)
+                && !is_new_status(&it.name)
         };
         !is_decided_anew(&it.name)
             && !it.old().is_some_and(is_digest)
-            && ((is_same && by_people::have_set(ctx, &it.name)) || is_of_file())
+            && ((is_same && is_from_outside(&it.name)) || is_of_file())
     };
     let as_at = |since: u64| {
         let (left, own): (Vec<_>, Vec<_>) =
@@ -188,12 +203,8 @@ fn has_begun_anew(ctx: &Ctx<'_>, word: LastWord, present: &[&Visit], name: &str)
 /// Those that a call hands in, also from further up.
 fn of_callers(ctx: &Ctx<'_>, word: LastWord) -> Vec<Variables> {
     let read = |caller: &Ctx<'_>, call: &Activity| {
-        let mut found = match earlier_call::began_at(caller, call).first() {
-            Some(&at) => {
-                own(caller, LastWord { node: call.element, at, earlier: None, ..word }, call.branch)
-            }
-            None => Vec::new(),
-        };
+        let mut found =
+            word.in_caller(caller, call).map_or_else(Vec::new, |it| own(caller, it, call.branch));
         found.extend(of_callers(caller, word));
         for values in &mut found {
             values.retain(|name, _| {

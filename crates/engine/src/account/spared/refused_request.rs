@@ -2,6 +2,7 @@
 //! the guard.
 
 use super::LastWord;
+use super::events::{has_beaten_event, is_led_away};
 use crate::account::paid_before::rounds::is_key_of_payment;
 use crate::account::{by_people, calls, choices, objections, rests, way};
 use crate::approval::earlier_call;
@@ -10,13 +11,14 @@ use crate::ctx::Ctx;
 use crate::instance::Activity;
 use crate::key::LocalId;
 
-/// True if the skip or choice of a visit has left out such a guard. A line back that the file draws counts only if the
+/// True if the skip, choice or end of a visit has left out such a guard. A line back that the file draws counts only if the
 /// initiator has sent the request again, and nobody has mended anything. Else it may lead to the next item, or to somebody
 /// who decides anew.
 pub(super) fn is_passed_by(ctx: &Ctx<'_>, word: LastWord, spot: Spot) -> bool {
     let visit = spot.visit(ctx.state());
     let lead_there = |flows: &[_]| way::leads_to(ctx.model.definition(), flows, word.node);
     let leaves_out = visit.element == word.node
+        || has_beaten_event(ctx, word, visit)
         || (lead_there(&choices::would_take(ctx, spot.branch, visit, None))
             && visit.decision.as_ref().is_some_and(|it| !lead_there(&it.flows)));
     let is_mended: Since<'_> = &|ctx, word, branch| {
@@ -25,9 +27,13 @@ pub(super) fn is_passed_by(ctx: &Ctx<'_>, word: LastWord, spot: Spot) -> bool {
     };
     let was_hers: Since<'_> =
         &|ctx, word, _| earlier_call::with_initiator_at(ctx.state()) > word.at;
-    let is_sent_again =
-        || since(ctx, word, spot.branch, was_hers) && !since(ctx, word, spot.branch, is_mended);
-    leaves_out
+    // An event answers nothing, whatever was mended.
+    let is_by_event = is_led_away(ctx, word, spot);
+    let is_sent_again = || {
+        since(ctx, word, spot.branch, was_hers)
+            && (is_by_event || !since(ctx, word, spot.branch, is_mended))
+    };
+    (leaves_out || is_by_event)
         && binds(ctx, word, spot.branch)
         && (objections::has_sent_back(ctx, word.node) || is_sent_again())
 }
@@ -57,11 +63,7 @@ type Since<'s> = &'s dyn Fn(&Ctx<'_>, LastWord, LocalId) -> bool;
 /// Asks that in the instance that has come round. For a word in an earlier instance of a call, that is a caller.
 fn since(ctx: &Ctx<'_>, word: LastWord, branch: LocalId, has_happened: Since<'_>) -> bool {
     let in_caller = |caller: &Ctx<'_>, call: &Activity| {
-        let word = match earlier_call::began_at(caller, call).first() {
-            Some(&at) => LastWord { node: call.element, at, earlier: None, ..word },
-            None => word,
-        };
-        since(caller, word, call.branch, has_happened)
+        since(caller, word.in_caller(caller, call).unwrap_or(word), call.branch, has_happened)
     };
     match word.earlier {
         Some(_) => calls::in_caller(ctx, in_caller) == Some(true),

@@ -1,18 +1,20 @@
 //! What the file adds to an amount, such as a fee or a tax, is added once, however often people send the request back.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Expression};
 use expr::{Decimal, Value};
 
-use super::{Earlier, before};
+use super::{Earlier, before, has_written};
 use crate::account::lost_events::is_sent;
 use crate::account::{Point, called, calls, levels, reach_until};
 use crate::back::straight_back;
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
-use crate::instance::{DECISION, Holder, Instance, OUTCOME_VARIABLES, Visit};
+use crate::instance::{Change, DECISION, Holder, Instance, OUTCOME_VARIABLES, Occasion, Visit};
 use crate::model;
 
 /// A number at which a rate adds more than one.
@@ -103,6 +105,35 @@ fn adds_in_call(ctx: &Ctx<'_>, visit: &Visit, name: &Arc<str>, then: &Value) -> 
     visit.called.last().and_then(|it| called::inside(ctx, *it, goes_back)?).as_ref() == Some(then)
 }
 
+/// The scripts and calls that have added to an amount or table since a revision. None if anything else has changed it.
+pub(crate) fn only_writers(ctx: &Ctx<'_>, since: u64, name: &str) -> Option<Vec<ElementIndex>> {
+    let state = ctx.state();
+    let is_table = matches!(state.variable(Instance::ROOT_BRANCH, name), Some(Value::List(_)));
+    let adds_at = |at| formulas(ctx, at, name).any(|it| is_table || !may_count(ctx, name, it));
+    let is_adding_script = |at| computed::gives(ctx.element(at)) && adds_at(at);
+    let is_adding_call = |visit: &Visit| {
+        let inside = |it| called::inside(ctx, it, |there| only_writers(there, 0, name))?;
+        let all: Option<Vec<_>> = visit.called.iter().copied().map(inside).collect();
+        all.is_some_and(|all| {
+            !all.is_empty() && (adds_at(visit.element) || all.iter().any(|it| !it.is_empty()))
+        })
+    };
+    let visits = LazyCell::new(|| state.visits_that_stand());
+    let writer = |(at, change): (u64, &Change)| {
+        // The visits of a round that was undone are gone.
+        let mut given = state.account().given().get(name).into_iter().flatten();
+        let given = given.find(|it| it.at == at).and_then(|it| Some(it.by?.0));
+        given.filter(|it| is_adding_script(*it)).or_else(|| {
+            let mut own =
+                visits.iter().map(|it| it.1).filter(|it| has_written(ctx, it, (at, change), name));
+            Some(own.find(|it| is_adding_script(it.element) || is_adding_call(it))?.element)
+        })
+    };
+    let changes =
+        state.account().changes_at(since + 1).filter(|it| it.1.occasion != Occasion::Undo);
+    changes.filter(|it| it.1.before.iter().any(|it| &*it.0 == name)).map(writer).collect()
+}
+
 /// True if two numbers differ by a whole number, up to a limit.
 fn has_moved(one: &Value, other: &Value, limit: usize) -> bool {
     let (Value::Number(one), Value::Number(other)) = (one, other) else { return false };
@@ -124,9 +155,12 @@ fn may_count(ctx: &Ctx<'_>, name: &str, formula: &Expression) -> bool {
         && ![1, -1].into_iter().any(moves_further)
 }
 
-/// An amount that an element computes from itself.
-pub(crate) fn amount_at<'m>(ctx: &Ctx<'m>, element: ElementIndex) -> Option<&'m str> {
-    model::results(ctx.element(element)).find(|name| {
+/// The amounts that an element computes from themselves.
+pub(crate) fn amounts_at<'m>(
+    ctx: &Ctx<'m>,
+    element: ElementIndex,
+) -> impl Iterator<Item = &'m str> {
+    model::results(ctx.element(element)).filter(move |name| {
         matches!(ctx.state().variable(Instance::ROOT_BRANCH, name), Some(Value::Number(_)))
             && formulas(ctx, element, name).any(|it| !may_count(ctx, name, it))
     })

@@ -6,7 +6,7 @@ use bpmn::{Element, ElementIndex};
 
 use super::waits::Versions;
 use crate::account::{self, Point, straight_on};
-use crate::back::{amount_at, with_kept_ways};
+use crate::back::{sums, with_kept_ways};
 use crate::ctx::Ctx;
 use crate::{Model, Visit};
 
@@ -14,7 +14,8 @@ use crate::{Model, Visit};
 pub(super) fn check(ctx: &Ctx<'_>, versions: &Versions<'_>) -> Result<(), String> {
     let (state, indexes) = (ctx.state(), versions.indexes);
     let steps =
-        Vec::from_iter(ctx.model.indices().filter_map(|it| Some((it, amount_at(ctx, it)?))));
+        ctx.model.indices().flat_map(|at| sums::amounts_at(ctx, at).map(move |it| (at, it)));
+    let steps = Vec::from_iter(steps);
     if steps.is_empty() {
         return Ok(());
     }
