@@ -98,13 +98,7 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     ) {
         return None;
     }
-    // A vote counts here even if it did not change the result of its task, or was undone.
-    let is_opposed = state.decisions().after(found_voice.revision).any(|it| {
-        (it.element == desk.element && it.decision.as_deref().is_some_and(|it| !crate::is_yes(it)))
-            || (it.undone.is_none()
-                && it.operator != person
-                && said_since::is_refusal_for(state, it, person))
-    });
+    let is_opposed = said_since::is_opposed(desk, person, found_voice.revision);
     // If an approval counted because of an earlier one, it is as old as that one.
     let mut first = found_voice;
     if first.repeats.is_some() {

@@ -43,8 +43,18 @@ pub(super) fn needs_new_answer(
     })
 }
 
+/// True if somebody has since said anything but yes at this task, or has refused in the place of a person.
+pub(super) fn is_opposed(desk: &Desk<'_, '_>, person: &str, since: u64) -> bool {
+    let state = desk.ctx.state();
+    // A vote counts here even if it did not change the result of its task, or was undone.
+    state.decisions().after(since).any(|it| {
+        (it.element == desk.element && it.decision.as_deref().is_some_and(|it| !is_yes(it)))
+            || (it.undone.is_none() && it.operator != person && is_refusal_for(state, it, person))
+    })
+}
+
 /// True for a refusal of a person, or of somebody who has had their place.
-pub(super) fn is_refusal_for(state: &Instance, vote: &Transition, person: &str) -> bool {
+fn is_refusal_for(state: &Instance, vote: &Transition, person: &str) -> bool {
     vote.decision.as_deref().is_some_and(is_refusal)
         && state.in_same_place(vote.element, &vote.operator).any(|it| it == person)
 }
