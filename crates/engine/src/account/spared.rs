@@ -53,12 +53,14 @@ impl LastWord {
             |it: &Key| called::inside(caller, *it, |it| Some(it.state().parent()?.instance))?;
         let family = Vec::from_iter(std::iter::successors(self.earlier, above));
         let own = objections::calls(caller).into_iter().find(|it| family.contains(&it.child));
-        Some(Self {
-            node: call.element,
-            at: own.map_or(last, |it| it.began_at),
-            earlier: None,
-            ..self
-        })
+        // What it has handed back belongs to the request that it has refused.
+        let said_at = |it: objections::Called| {
+            let changes = caller.state().account().changes_at(it.at);
+            let back =
+                changes.take_while(|change| change.1.writer.iter().any(|by| by.vote == it.at));
+            back.last().map_or(it.began_at, |it| it.0)
+        };
+        Some(Self { node: call.element, at: own.map_or(last, said_at), earlier: None, ..self })
     }
 }
 
@@ -265,12 +267,19 @@ fn stands_in(ctx: &Ctx<'_>, word: LastWord, choice: &Visit, other: &Visit) -> bo
             || objections::calls(it).iter().any(|it| it.call == at && it.at < until)
     };
     let in_earlier = |there: &Ctx<'_>| {
-        earlier_call::same_node(ctx, at, there).is_some_and(|it| was_asked_in(there, it, u64::MAX))
+        let [own, node] = [at, word.node].map(|it| earlier_call::same_node(ctx, it, there));
+        let until = objections_of(there).find(|it| Some(it.node) == node)?.at;
+        Some(was_asked_in(there, own?, until))
+    };
+    let was_open_beside = || {
+        let mut own = spots(state).map(|it| it.visit(state)).filter(|it| it.element == at);
+        own.any(|it| it.number < other.number && it.done.is_none() && it.called.is_empty())
+            && beside::of(ctx.model, word.node).contains(&at)
     };
     let was_asked = was_asked_in(ctx, at, word.at)
-        || word.earlier.is_some_and(|it| called::inside(ctx, it, in_earlier) == Some(true))
+        || word.earlier.and_then(|it| called::inside(ctx, it, in_earlier)?) == Some(true)
         || has_beaten_event(ctx, word, other)
-        || (other.number > 1 && beside::of(ctx.model, word.node).contains(&at));
+        || was_open_beside();
     if was_asked
         || !interrupted::has_approved(ctx, other)
         || way::are_side_by_side(state, choice, other)

@@ -448,3 +448,30 @@ fn a_yes_to_less_does_not_erase_a_reject() {
     says(&played(90), "b has refused");
     assert_eq!(played(100), "pay");
 }
+
+#[test]
+fn a_reject_in_a_call_is_about_the_amount_that_was_entered_there() {
+    let called = "start s -> g\nxor g -> e [= urgent], c default\nuser c assignee=clerk -> b
+        user b who=bob +guarded=amount -> e\nend e";
+    let lines = back_to("k").replace("decision = \"reject\"", "calledOutcomeClass = \"rejected\"");
+    let mut family = family(
+        &format!("start s -> k\n{CALL}\nflow k -> x\n{lines}"),
+        called,
+        &format!("{START} $urgent=false"),
+    );
+    family.child("complete c user=clerk $amount=5000; complete b user=bob decision=reject");
+    family.caller("complete fix user=ines $urgent=true");
+    says(&stop_of(&family), "b has refused");
+}
+
+#[test]
+fn the_message_that_a_gateway_waits_for_leads_past_whoever_was_to_do_without_it() {
+    let text = format!(
+        "start s -> w\n<eventBasedGateway id='w'/>\nflow w -> m\nflow w -> t\ncatch m message=receipt -> pay
+        catch t duration=PT1H -> b\nuser b who=bob +guarded=amount -> x\n{}",
+        back_to("w")
+    );
+    let acts =
+        "complete b user=bob decision=reject; complete fix user=ines; message m name=receipt";
+    assert_eq!(after(&text, &format!("{START}; {HOUR}; {acts}")), "pay");
+}

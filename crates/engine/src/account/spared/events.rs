@@ -3,6 +3,7 @@
 use bpmn::{ElementIndex, ElementKind};
 
 use super::LastWord;
+use crate::account::lost_events::is_sent;
 use crate::account::{Point, calls, interrupted, way};
 use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::Spot;
@@ -14,7 +15,10 @@ pub(super) fn is_led_away(ctx: &Ctx<'_>, word: LastWord, spot: Spot) -> bool {
     let (definition, host) = (ctx.model.definition(), spot.visit(ctx.state()).element);
     let event = match ctx.element(host).kind {
         ElementKind::EventBasedGateway { .. } => {
-            ctx.state().branch(spot.branch).path.get(spot.index + 1).map(|it| it.element)
+            // What a gateway has waited for may well be what was missing.
+            let next =
+                ctx.state().branch(spot.branch).path.get(spot.index + 1).map(|it| it.element);
+            next.filter(|it| matches!(&ctx.element(*it).kind, ElementKind::CatchEvent(it) if !is_sent(&it.triggers)))
         }
         _ => interrupted::event_behind(ctx, spot),
     };
