@@ -115,6 +115,7 @@ fn last_words(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<LastWord> {
     undone.extend(objections_of(ctx));
     undone.retain(|it| !stands(it));
     let mut found = Vec::from_iter(undone.into_iter().map(LastWord::from));
+    found.extend(events::caught_refusals(ctx));
     if state.account().has_refusal() {
         let counts = |spot: &Spot| {
             to.is_none_or(|it| !way::are_apart(definition, state, spot.branch, it))

@@ -475,3 +475,56 @@ fn the_message_that_a_gateway_waits_for_leads_past_whoever_was_to_do_without_it(
         "complete b user=bob decision=reject; complete fix user=ines; message m name=receipt";
     assert_eq!(after(&text, &format!("{START}; {HOUR}; {acts}")), "pay");
 }
+
+#[test]
+fn a_caller_does_not_leave_out_a_call_whose_reject_it_has_caught() {
+    for line in ["d", "d rework"] {
+        let text = format!(
+            "start s -> d\nuser d assignee=ines -> g\nxor g -> pay [= urgent], k default\n{CALL}\nflow k -> pay
+            boundary no on=k error=rejected -> {line}"
+        );
+        let played = |change: &str| {
+            let mut family = family(
+                &text,
+                UNLESS_URGENT,
+                &format!("{START} $urgent=false; complete d user=ines"),
+            );
+            family.child("complete a user=ann decision=reject");
+            family.caller(&format!("complete d user=ines $urgent=true {change}"));
+            family
+        };
+        let mut same = played("");
+        says(&same.state(), "k has refused");
+        same.caller(&format!("mend #{} skip user=root groups=admin reason=r", same.incident()));
+        assert_eq!(same.state(), "pay");
+        assert_eq!(played("$amount=50").state(), "pay");
+    }
+}
+
+#[test]
+fn the_item_behind_one_whose_reject_was_caught_is_paid() {
+    let text = format!(
+        "start s -> p\n{}\nxor g -> k [= amount > 1000], pay default\n{CALL}\nflow k -> pay\nboundary no on=k error=rejected -> n\n{}",
+        script("p", "amount", "items[i]", "g"),
+        script("n", "i", "i + 1", "p")
+    );
+    let mut family =
+        family(&text, UNLESS_URGENT, &format!("{START} $urgent=false $i=1 $items=[5000,50]"));
+    family.child("complete a user=ann decision=reject");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_fee_in_a_call_gets_past_no_veto_on_a_line_for_rework() {
+    let called =
+        format!("start s -> t\n{}\n{VETO} -> e\nend e", script("t", "amount", "amount + 10", "b"));
+    let text = format!(
+        "start s -> d\nuser d assignee=ines -> k\n{CALL}\nflow k -> x
+        xor x -> d [= calledOutcomeClass = \"rejected\"] rework, pay default"
+    );
+    let mut family = family(&text, &called, &format!("{START}; complete d user=ines"));
+    family.child("complete b user=bob decision=reject");
+    family.caller("complete d user=ines");
+    family.child("complete b user=ann");
+    assert_eq!(family.state(), "k");
+}

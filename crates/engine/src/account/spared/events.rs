@@ -2,13 +2,14 @@
 
 use bpmn::{ElementIndex, ElementKind};
 
-use super::LastWord;
+use super::refused_request::binds;
+use super::{LastWord, objections_of, spots};
 use crate::account::lost_events::is_sent;
-use crate::account::{Point, calls, interrupted, way};
+use crate::account::{Point, called, calls, interrupted, refusals, way};
 use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::Spot;
 use crate::ctx::Ctx;
-use crate::instance::Visit;
+use crate::instance::{Instance, Visit};
 
 /// True if the event that has ended a visit leads past the node, to what an approval there is for.
 pub(super) fn is_led_away(ctx: &Ctx<'_>, word: LastWord, spot: Spot) -> bool {
@@ -48,4 +49,28 @@ pub(super) fn has_beaten_event(ctx: &Ctx<'_>, word: LastWord, visit: &Visit) -> 
     };
     ctx.model.around(visit.element).flat_map(|it| &ctx.element(it).boundary).any(leads_there)
         && done.handlers.iter().all(|it| directory.leaders_above(it).into_iter().any(has_refused))
+}
+
+/// The calls whose last instance has refused the present request, if an error event has caught that.
+/// The account has no refusal for them.
+pub(super) fn caught_refusals(ctx: &Ctx<'_>) -> Vec<LastWord> {
+    let (state, account) = (ctx.state(), ctx.state().account());
+    let has_refused = |there: &Ctx<'_>| objections_of(there).any(|it| it.is_refusal);
+    let last_word = |node: ElementIndex| {
+        let (number, child) = account.all_broken_off(node).next_back()?;
+        let is_caught =
+            ctx.element(node).boundary.iter().any(|it| refusals::catches_thrown(ctx, *it));
+        if number != state.visits(node) || !is_caught || !called::inside(ctx, child, has_refused)? {
+            return None;
+        }
+        let mut own = spots(state).map(|it| it.visit(state));
+        let own = own.find(|it| (it.element, it.number) == (node, number));
+        let at = own.map(|it| it.gave).max(Some(state.effects().get((node, number))?.revision))?;
+        Some(LastWord { node, at, spot: None, earlier: None, is_refusal: true })
+    };
+    account
+        .calls()
+        .filter_map(last_word)
+        .filter(|it| binds(ctx, *it, Instance::ROOT_BRANCH))
+        .collect()
 }

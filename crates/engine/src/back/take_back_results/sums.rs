@@ -14,7 +14,9 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::{self, DECISIONS};
-use crate::instance::{Change, DECISION, Holder, Instance, OUTCOME_VARIABLES, Occasion, Visit};
+use crate::instance::{
+    Change, DECISION, Doer, Holder, Instance, OUTCOME_VARIABLES, Occasion, Visit,
+};
 use crate::model;
 
 /// A number at which a rate adds more than one.
@@ -111,22 +113,22 @@ pub(crate) fn only_writers(ctx: &Ctx<'_>, since: u64, name: &str) -> Option<Vec<
     let is_table = matches!(state.variable(Instance::ROOT_BRANCH, name), Some(Value::List(_)));
     let adds_at = |at| formulas(ctx, at, name).any(|it| is_table || !may_count(ctx, name, it));
     let is_adding_script = |at| computed::gives(ctx.element(at)) && adds_at(at);
-    let is_adding_call = |visit: &Visit| {
-        let inside = |it| called::inside(ctx, it, |there| only_writers(there, 0, name))?;
-        let all: Option<Vec<_>> = visit.called.iter().copied().map(inside).collect();
-        all.is_some_and(|all| {
-            !all.is_empty() && (adds_at(visit.element) || all.iter().any(|it| !it.is_empty()))
-        })
+    let adding_call = |change: &Change| {
+        let ended_at = change.writer.as_ref()?.vote;
+        let (visit, record) =
+            state.effects().records().iter().find(|it| it.1.revision == ended_at)?;
+        let Doer::Call(_, children) = &record.work else { return None };
+        let inside = called::inside(ctx, *children.last()?, |there| only_writers(there, 0, name))??;
+        (adds_at(visit.0) || !inside.is_empty()).then_some(visit.0)
     };
     let visits = LazyCell::new(|| state.visits_that_stand());
     let writer = |(at, change): (u64, &Change)| {
         // The visits of a round that was undone are gone.
         let mut given = state.account().given().get(name).into_iter().flatten();
         let given = given.find(|it| it.at == at).and_then(|it| Some(it.by?.0));
-        given.filter(|it| is_adding_script(*it)).or_else(|| {
-            let mut own =
-                visits.iter().map(|it| it.1).filter(|it| has_written(ctx, it, (at, change), name));
-            Some(own.find(|it| is_adding_script(it.element) || is_adding_call(it))?.element)
+        given.filter(|it| is_adding_script(*it)).or_else(|| adding_call(change)).or_else(|| {
+            let mut own = visits.iter().map(|it| it.1).filter(|it| is_adding_script(it.element));
+            Some(own.find(|it| has_written(ctx, it, (at, change), name))?.element)
         })
     };
     let changes =
