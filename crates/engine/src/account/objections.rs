@@ -10,9 +10,9 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, Mode, OnReject};
 
 pub(crate) use self::same_request::{
-    any_refusers, before_line_back, came_with_reject, could_answer, has_same_values,
-    is_bookkeeping, is_same_item, is_same_request, is_unchanged, mean_the_same, outlasts_initiator,
-    refusers, refusers_in,
+    before_line_back, came_with_reject, could_answer, has_same_values, is_bookkeeping,
+    is_same_item, is_same_request, is_unchanged, mean_the_same, outlasts_initiator, refusers,
+    refusers_in,
 };
 pub(crate) use self::turns::has_turns;
 use super::called::inside;

@@ -261,7 +261,7 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let is_contested = || {
         let open = &ctx.state().activities()[&id];
         !objectors(ctx, id, objects).is_empty()
-            || objections::any_refusers(ctx, open.branch, open.element).is_some()
+            || objections::refusers(ctx, open.branch, open.element).is_some()
             || !objections::unanswered_people(ctx, open.element).is_empty()
             || earlier_call::other_calls::has_refused(ctx, open.element)
     };

@@ -126,15 +126,6 @@ fn the_answer_of_a_worker_in_the_rejected_round_spares_nobody() {
 }
 
 #[test]
-fn a_veto_is_waited_for_even_if_a_reject_is_only_a_word_for_the_lines() {
-    let text = format!("start s -> b\n{VETO} +onReject=line -> x\n{}", back_to("b"));
-    for (change, state) in [("", "b"), ("$amount=50", "pay")] {
-        let round = format!("complete b user=bob decision=reject; complete fix user=ines {change}");
-        assert_eq!(after(&text, &format!("{START}; {round}; complete b user=ann")), state);
-    }
-}
-
-#[test]
 fn nobody_approves_in_time_what_their_manager_has_rejected_after_a_timer() {
     let first =
         "start s -> a\nuser a who=ann +guarded=amount -> pay\nboundary t on=a duration=PT1H -> d";

@@ -200,11 +200,9 @@ pub(crate) fn outlasts_initiator(ctx: &Ctx<'_>, node: ElementIndex, at: u64) -> 
 /// Who has refused the very request that a branch has at a node, here or in an earlier instance of this call. With
 /// `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Refusers {
-    (rules_of(ctx, node).on_reject != OnReject::Line).then(|| any_refusers(ctx, branch, node))?
-}
-
-/// The same, whatever `onReject` says.
-pub(crate) fn any_refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Refusers {
+    if rules_of(ctx, node).on_reject == OnReject::Line {
+        return None;
+    }
     let (state, mut found) = (ctx.state(), None);
     for earlier in earlier_call::with_same_request(ctx, node).into_iter().rev() {
         called::inside(ctx, earlier, |there| refusers_in(ctx, node, there, &mut found));
