@@ -170,6 +170,7 @@ export const KINDS: Record<string, Said> = {
   'task.returned': ['Returned', '退回'],
   'task.seen': ['Values seen', '记录所见数据'],
   'task.signed': ['Signed', '签名'],
+  'task.straight_back_missed': ["Can't come straight back", '无法直接回到退回处'],
   'task.straight_back_planned': ['Will come straight back', '将直接回到退回处'],
   'task.substituted': ['Substitute assigned', '转给代理人'],
   'task.transferred': ['Task transferred', '转办'],

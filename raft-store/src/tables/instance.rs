@@ -17,7 +17,7 @@ use crate::rows::{Rows, Then};
 
 /// The last byte of a checkpoint. Raise it when [`Instance`] is encoded in another way: a checkpoint of
 /// another layout is ignored, and the instance comes from its whole history.
-const LAYOUT: u8 = 25;
+const LAYOUT: u8 = 26;
 /// Facts that weigh less are not worth a checkpoint.
 const FACTS_BYTES_MIN: usize = 4 * 1024;
 

@@ -315,7 +315,7 @@ pub(crate) fn computes(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
         || visit.called.iter().any(|child| inside(ctx, *child, has_computed) == Some(true))
 }
 
-pub(super) fn is_rejected(ctx: &Ctx<'_>) -> bool {
+pub(crate) fn is_rejected(ctx: &Ctx<'_>) -> bool {
     ctx.state().outcome().is_some_and(|it| it.class == OutcomeClass::Rejected)
 }
 

@@ -5,7 +5,7 @@ use bpmn::{Approval, ElementIndex, Mode, OnSelf, ReturnStrategy, Threshold};
 
 use super::versions::had_other_terms;
 use super::words::{self, is_approval};
-use super::{Entry, Point, dropped, interrupted, waivers, way, weight};
+use super::{Entry, interrupted, waivers, way, weight};
 use crate::RETURN;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
@@ -59,37 +59,6 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
     {
         add(DebtKind::Signature, done.revision, people, Vec::new());
     }
-}
-
-/// The temporary steps that still wait at a node which an event has ended or led past, on the way to a branch. Whoever
-/// decides behind the event does not speak for their people.
-pub(super) fn steps_cut_off(ctx: &Ctx<'_>, to: LocalId) -> Vec<Entry> {
-    let (state, definition, mut found) = (ctx.state(), ctx.model.definition(), Vec::new());
-    for (id, step) in state.inserted() {
-        let is_ended = |it: &Spot| {
-            let visit = it.visit(state);
-            let is_own =
-                visit.element == step.element && visit.number > state.account().visits_before(*id);
-            let is_before = || {
-                let from = Point::Out(visit.element);
-                visit.element != step.element
-                    && way::straight_on(definition, from).contains(&Point::In(step.element))
-                    && !way::can_approve(definition, from, Some(step.element))
-                    && dropped::is_not_asked(ctx, step.element)
-            };
-            interrupted::event_behind(ctx, *it).is_some()
-                && !state.is_step_of_other_runs(*id, it.branch)
-                && (is_own || is_before())
-        };
-        let spot = way::current(definition, state, Some(to)).into_iter().rfind(is_ended);
-        let spot = spot.filter(|_| !waivers::covers(ctx, DebtKind::Step, id.0.into()));
-        found.extend(spot.map(|it| Entry {
-            people: step.users.clone(),
-            element: step.element,
-            ..Entry::new(DebtKind::Step, state, it, id.0.into())
-        }));
-    }
-    found
 }
 
 /// True if the word of a deadline has led to approvers whom an approval would not ask, and they have approved.

@@ -4,6 +4,7 @@
 //! is to be asked again: the event did not wait for them anew.
 
 mod cut_appeals;
+pub(super) mod cut_steps;
 pub(crate) mod left_behind;
 mod open_votes;
 mod other_way;
@@ -256,7 +257,7 @@ fn has_final_rejects(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 }
 
 /// True for a refused task or a rejected call.
-pub(super) fn has_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+pub(crate) fn has_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     refusals::is_refused(ctx, visit)
         || visit
             .called
@@ -453,7 +454,8 @@ fn has_lost_final_refusal(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
         || (rules_of(ctx, node).on_reject != OnReject::Line
             && weight::of(ctx, node, REJECT) == Weight::Ends
             && (!objections::unanswered_at(ctx, node).is_empty()
-                || !objectors_at(ctx, node).is_empty()))
+                || !objectors_at(ctx, node).is_empty()
+                || objections::is_still_refused(ctx, node)))
 }
 
 /// How a called instance has come to its end without such a node.

@@ -6,7 +6,8 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
 use super::choices::{self, LeftOut};
-use super::{Entry, Point, calls, can_reach, has_effect, rests, way};
+use super::words::is_approval;
+use super::{Entry, Point, calls, can_reach, has_effect, repeats, rests, waivers, way};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -51,7 +52,7 @@ pub(super) fn were_there_at(ctx: &Ctx<'_>, step: Spot, revision: u64) -> bool {
 }
 
 /// True if the branches that a return has kept rest on a result that a step before their fork has computed otherwise
-/// since. They begin anew then, unless that would repeat work or an addition, or lose an event, an objection or an
+/// since, or on an approval whose person has refused since. They begin anew then, unless that would repeat work or an addition, or lose an event, an objection or an
 /// added approver.
 pub(crate) fn begin_anew(ctx: &Ctx<'_>, branch: LocalId, region: LocalId) -> bool {
     let (state, kept) = (ctx.state(), ctx.state().visits_in(vec![region]));
@@ -97,7 +98,7 @@ pub(crate) fn begin_anew(ctx: &Ctx<'_>, branch: LocalId, region: LocalId) -> boo
     calls::has_guards(ctx)
         && !kept.iter().any(|it| adds_twice(it.1))
         && !ahead().into_iter().any(|it| loses_something(it.element()))
-        && kept.iter().any(|it| is_outdated(it.1))
+        && kept.iter().any(|it| is_outdated(it.1) || !repeats::lapsed(ctx, it.1).is_empty())
 }
 
 /// The visits of kept branches that would get other people or results from what was computed before their fork since.
@@ -118,7 +119,17 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         let entry = Entry::new(DebtKind::Value, state, spot, visit.gave);
         Some(Entry { names, reason: Some(reason), ..entry })
     };
-    way::current(ctx.model.definition(), state, to).into_iter().filter_map(debt).collect()
+    let way = way::current(ctx.model.definition(), state, to).into_iter();
+    way.filter_map(|it| debt(it).or_else(|| unasked(ctx, it))).collect()
+}
+
+/// The debt of a task that has counted an approval whose person has refused since.
+fn unasked(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let done = visit.done.as_ref().filter(|it| is_approval(it.decision.as_deref()))?;
+    let people = Vec::from_iter(repeats::lapsed(ctx, visit).into_iter().map(str::to_owned));
+    let is_owed = !people.is_empty() && !waivers::covers(ctx, DebtKind::Decision, done.revision);
+    is_owed.then(|| Entry { people, ..Entry::new(DebtKind::Decision, state, spot, done.revision) })
 }
 
 /// The new results that a visit has missed, if they make a difference to it.

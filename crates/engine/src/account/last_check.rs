@@ -97,7 +97,7 @@ fn approvals_missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -
     if is_payment {
         others.extend(unfinished_calls::in_replaced_flow(ctx));
         others.extend(elsewhere::cut_off(ctx, branch));
-        others.extend(debts::steps_cut_off(ctx, branch));
+        others.extend(interrupted::cut_steps::owed(ctx, branch, element));
     }
     others.extend(copies::missing_at(ctx, branch, element));
     others.retain(|it| !unfinished_calls::is_met(ctx, it));

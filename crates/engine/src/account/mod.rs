@@ -44,6 +44,7 @@ pub(crate) mod paid_before;
 mod jumped_over;
 pub(crate) mod debts;
 mod dropped;
+mod repeats;
 mod spared;
 pub(crate) mod refusal_results;
 pub(crate) mod lost_events;

@@ -10,14 +10,14 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, Mode, OnReject};
 
 pub(crate) use self::same_request::{
-    before_line_back, came_with_reject, could_answer, has_same_values, is_bookkeeping,
-    is_same_item, is_same_request, is_unchanged, mean_the_same, outlasts_initiator, refusers,
-    refusers_in,
+    any_refusers, before_line_back, came_with_reject, could_answer, has_same_values,
+    is_bookkeeping, is_same_item, is_same_request, is_unchanged, mean_the_same, outlasts_initiator,
+    refusers, refusers_in,
 };
 pub(crate) use self::turns::has_turns;
 use super::called::inside;
 use super::interrupted::has_approved;
-use super::{Point, can_reach};
+use super::{Point, can_reach, rests};
 use crate::approval::earlier_call::{self, Shared};
 use crate::approval::lost_refusals::{is_going_back, is_retracted, objects, refuses};
 use crate::back::{return_to_caller, rules_of};
@@ -90,6 +90,33 @@ pub(crate) fn waiting_for(
     let undone =
         BTreeSet::from_iter(unanswered(ctx, node, counts).into_iter().map(|it| it.operator));
     if undone.is_empty() { refusers(ctx, branch, node) } else { Some(undone) }
+}
+
+/// True if somebody has refused the present request at a node, and has not since approved just what it guards now.
+pub(super) fn is_still_refused(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let root = Instance::ROOT_BRANCH;
+    let agrees_in = |there: &Ctx<'_>, node: ElementIndex, person: &str| {
+        let mut votes = there.state().decisions().at(node).filter(|it| !is_retracted(it));
+        let last = votes.rfind(|it| it.operator == person)?;
+        Some(!refuses(last) && rests::of_vote(there, root, node, last.revision).is_empty())
+    };
+    let has_present_values = |there: &Ctx<'_>| {
+        let guarded =
+            ctx.state().variables().into_iter().filter(|it| rests::guards(ctx, node, &it.0));
+        guarded
+            .into_iter()
+            .all(|it| mean_the_same(Some(&it.1), there.state().variable(root, &it.0)))
+    };
+    let agrees = |person: &String| {
+        let in_call = |there: &Ctx<'_>| {
+            let own = earlier_call::same_node(ctx, node, there)?;
+            Some(agrees_in(there, own, person)? && has_present_values(there))
+        };
+        let earlier =
+            || earlier_call::all(ctx).into_iter().find_map(|it| inside(ctx, it, in_call)?);
+        agrees_in(ctx, node, person).or_else(earlier) == Some(true)
+    };
+    refusers(ctx, root, node).is_some_and(|it| it.is_empty() || !it.iter().all(agrees))
 }
 
 /// The visits in which people have decided a node.
@@ -173,28 +200,32 @@ pub(super) fn calls(ctx: &Ctx<'_>) -> Vec<Called> {
     found
 }
 
-/// True if a reject in an earlier instance of a call has sent the same request back, and its node has not approved since.
+/// True if a reject in an earlier instance of a call has sent the same request back, and its node has not approved that since.
 pub(super) fn has_sent_back(ctx: &Ctx<'_>, call: ElementIndex) -> bool {
     let mut own = ctx.state().account().objections(|it| it.node == call);
-    own.next().is_some() && has_returning_reject(ctx, call)
+    // The account forgets an objection once its call approves, whatever the values are then.
+    (own.next().is_some() || ctx.state().visits(call) > 2) && has_returning_reject(ctx, call)
 }
 
 fn has_returning_reject(ctx: &Ctx<'_>, call: ElementIndex) -> bool {
+    // Each with whether it was about the present values. An approver may have changed them since.
     let mut refused = BTreeSet::new();
-    for it in calls(ctx).iter().filter(|it| it.call == call) {
+    let is_same = |it: &&Called| is_same_request(ctx, Instance::ROOT_BRANCH, call, it.began_at);
+    for it in calls(ctx).iter().filter(|it| it.call == call).filter(is_same) {
+        let is_exact = has_same_values(ctx, Instance::ROOT_BRANCH, call, it.began_at);
         inside(ctx, it.child, |there| {
             let (state, id) = (there.state(), |node| there.element(node).id.clone());
             for (_, visit) in
                 state.visits_that_stand().iter().filter(|it| has_approved(there, it.1))
             {
-                refused.remove(&id(visit.element));
+                refused.retain(|(node, was_exact)| {
+                    *node != id(visit.element) || (*was_exact && !is_exact)
+                });
             }
-            if return_to_caller::has_returned(state)
-                && is_same_request(ctx, Instance::ROOT_BRANCH, call, it.began_at)
-            {
+            if return_to_caller::has_returned(state) {
                 let own = state.account().objections(|it| it.is_refusal).map(|it| it.node);
                 let below = state.account().calls().filter(|it| has_returning_reject(there, *it));
-                refused.extend(own.chain(below).map(id));
+                refused.extend(own.chain(below).map(|it| (id(it), is_exact)));
             }
         });
     }

@@ -356,13 +356,14 @@ fn of_people<'c>(ctx: &'c Ctx<'_>) -> impl Iterator<Item = &'c Transition> {
     ctx.state().decisions().iter().filter(|it| has_paid(ctx, it))
 }
 
-/// True if somebody has paid with a decision, unless a handler undoes that. Whom they have added only approves.
+/// True if somebody has paid with a decision, unless a handler undoes that. Whom they have added only approves, and so does a temporary step.
 pub(crate) fn has_paid(ctx: &Ctx<'_>, vote: &Transition) -> bool {
     pays(ctx.element(vote.element))
         && vote.decision.as_deref().is_none_or(|word| {
             is_yes(word) || !(is_refusal(word) || leads_back(ctx, vote.element, word))
         })
         && ctx.state().ever_added_at(vote.element).all(|it| it.person != vote.operator)
+        && ctx.state().account().step_of_item(vote.task).is_none()
         && !is_refunded(ctx, vote.element, vote.revision)
 }
 

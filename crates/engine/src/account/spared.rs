@@ -13,7 +13,7 @@ use bpmn::{ElementIndex, ElementKind, OnReject};
 use expr::Value;
 
 use self::events::{has_beaten_event, is_led_away};
-use self::refused_request::{binds, is_new_request, is_passed_by};
+use self::refused_request::{binds, is_as_it_was, is_new_request, is_passed_by};
 use super::combined::appeals::guard_as_much;
 use super::recount::Retry;
 use super::{
@@ -78,7 +78,7 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     words.retain(|it| {
         ctx.model.is_main(it.node)
             && (choices::is_guard(ctx, it.node) || calls::has_payment_behind(ctx, it.node))
-            && !state.account().is_passed_over_since(it.node, it.at)
+            && !is_waived(ctx, *it)
             && !waivers::covers(ctx, DebtKind::Decision, it.at)
     });
     let debt = |word: LastWord| {
@@ -100,6 +100,16 @@ pub(super) fn owed(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         .filter(|(word, _)| word.spot.is_some() || told.insert((word.node, word.at == 0)))
         .map(|it| it.1)
         .collect()
+}
+
+/// True if an administrator has passed over the node since. To do so for other values frees no request that it has refused.
+fn is_waived(ctx: &Ctx<'_>, word: LastWord) -> bool {
+    let root = Instance::ROOT_BRANCH;
+    ctx.state().account().passed_over().any(|(node, at)| {
+        node == word.node
+            && at >= word.at
+            && (objections::has_same_values(ctx, root, node, at) || !binds(ctx, word, root))
+    })
 }
 
 /// The standing ones, and those that are undone.
@@ -220,11 +230,8 @@ fn why_spared(ctx: &Ctx<'_>, word: LastWord) -> Option<String> {
     choices.into_iter().find_map(|spot| {
         // What people have changed may lead past a refusal, as long as any new approver decides.
         let mild = LastWord { is_refusal: false, ..word };
-        let word = if visits.iter().any(|it| stands_in(ctx, mild, spot.visit(state), it)) {
-            mild
-        } else {
-            word
-        };
+        let is_answered = visits.iter().any(|it| stands_in(ctx, mild, spot.visit(state), it));
+        let word = if is_answered && !is_as_it_was(ctx, word, *spot) { mild } else { word };
         let rounds = rounds
             .entry((spot.branch, word.is_refusal))
             .or_insert_with(|| leftovers::without(ctx, word, spot.branch, &visits));

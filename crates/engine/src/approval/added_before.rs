@@ -165,30 +165,22 @@ pub(super) fn is_done_again(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
 }
 
 /// True if a return from a node or from behind it has promised that since a revision, although the way was then walked
-/// again. A return out of a branch or call leaves no plan, so only the file tells what it was to do, as for a reject.
+/// again. Of a return out of a call, only the file tells what it was to do.
 pub(super) fn was_to_come_straight_back(
     ctx: &Ctx<'_>,
     branch: LocalId,
     node: ElementIndex,
     since: u64,
 ) -> bool {
-    let state = ctx.state();
-    let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let (state, account) = (ctx.state(), ctx.state().account());
     let promises = |it: &Element| matches!(&it.kind, ElementKind::UserTask(task) if task.rules().back.resubmit == Resubmit::StraightBack);
-    way.filter(|it| it.gave >= since).any(|target| {
-        let came_back = state.account().came_back_at(target);
-        let is_by_call = || {
-            let mut left = state.account().objections(|it| Some(it.at) == came_back);
+    let way = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    let mut returns = way.filter(|it| it.gave >= since).filter_map(|it| account.came_back_at(it));
+    ctx.model.around(node).any(|it| state.promised_at((branch, it)).is_some_and(|at| at >= since))
+        || returns.any(|at| {
+            let mut left = account.objections(|it| it.at == at);
             left.any(|it| calls::has_below(ctx, ctx.model, it.node, promises))
-        };
-        ctx.model.around(node).any(|it| match &target.straight_back {
-            Some(plan) => plan.between.iter().any(|visit| visit.element == it),
-            None => {
-                let by_task = state.last_return_over(it).filter(|it| Some(it.1) == came_back);
-                by_task.is_some_and(|it| promises(ctx.element(it.0))) || is_by_call()
-            }
         })
-    })
 }
 
 /// True if a branch has passed a task or call since a revision that the flow can come to before a node.

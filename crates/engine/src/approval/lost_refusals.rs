@@ -261,9 +261,10 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
     let is_contested = || {
         let open = &ctx.state().activities()[&id];
         !objectors(ctx, id, objects).is_empty()
-            || objections::refusers(ctx, open.branch, open.element).is_some()
+            || objections::any_refusers(ctx, open.branch, open.element).is_some()
             || !objections::unanswered_people(ctx, open.element).is_empty()
             || earlier_call::other_calls::has_refused(ctx, open.element)
+            || (ctx.state().has_had_objection(open.element) && has_changed_since_votes(ctx, task))
     };
     (vote::silent_vetoes(rules, task).next().is_some() && is_contested())
         || silent.clone().any(|it| added_before::is_added_too(ctx, id, it))
@@ -271,6 +272,18 @@ pub(crate) fn is_awaited(ctx: &Ctx<'_>, id: LocalId) -> bool {
         || (matches!(rules.mode, Mode::Vote { .. })
             && !objecting(ctx, id).is_empty()
             && is_refusal(&word_of(ctx, id)))
+}
+
+/// True if values have changed since the last vote of a task, and not with it. That ends no wait for a veto.
+fn has_changed_since_votes(ctx: &Ctx<'_>, task: &Task) -> bool {
+    let votes = task.items.values().filter_map(|it| match it.state {
+        ItemState::Decided { revision, .. } => Some(revision),
+        _ => None,
+    });
+    votes.max().is_some_and(|last| {
+        let mut changes = ctx.state().account().changes_since(last);
+        changes.any(|it| it.writer.as_ref().is_none_or(|it| it.vote != last))
+    })
 }
 
 /// True if the last word in the place of a work item is an objection: whoever had it, and in whatever

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bpmn::Approval;
 
 use super::is_approval;
-use super::vote::{counting_part, is_added, one_is_enough};
+use super::vote::{counting_part, is_added, is_veto, one_is_enough};
 use crate::RETURN;
 use crate::event::{ClosedHow, Done, ItemUnit, TaskOrigin};
 use crate::instance::{Carried, ItemState, Task, WorkItem};
@@ -42,9 +42,13 @@ pub(crate) fn before(done: &Done, user: &str) -> Arc<Task> {
 }
 
 /// Everybody of the last round, to be asked again. If the decision of one named participant was enough,
-/// people who took no part in it are left out. With `only_dissenters`, approvals stay valid if anybody did not
-/// approve.
-pub(crate) fn anew(rules: &Approval, done: &Done, only_dissenters: bool) -> Option<Arc<Task>> {
+/// people who took no part in it are left out, unless they have a veto and have refused before. With
+/// `only_dissenters`, approvals stay valid if anybody did not approve.
+pub(crate) fn anew(
+    rules: &Approval,
+    done: &Done,
+    has_refused: &dyn Fn(&WorkItem) -> bool,
+) -> Option<Arc<Task>> {
     let Some(vote) = &done.vote else {
         return (!done.handlers.is_empty() && done.task.is_some())
             .then(|| of_people(&done.handlers));
@@ -58,17 +62,22 @@ pub(crate) fn anew(rules: &Approval, done: &Done, only_dissenters: bool) -> Opti
     let as_it_opened = reopened(vote, |_, _| ItemState::Open);
     let has_decided =
         |unit: &ItemUnit| unit.part == counts && has_spoken(unit) && !is_added(vote, unit);
-    if one_is_enough(rules, &as_it_opened) && vote.units.iter().any(has_decided) {
-        asked.units.retain(|unit| unit.part != counts || has_spoken(unit));
-    }
+    let is_reduced = one_is_enough(rules, &as_it_opened) && vote.units.iter().any(has_decided);
+    let had_part = |unit: &ItemUnit| !is_reduced || unit.part != counts || has_spoken(unit);
+    let has_vetoed = |unit: &ItemUnit| {
+        let mut items = unit.items.iter().filter_map(|id| vote.items.get(id));
+        items.any(|it| is_veto(rules, unit, it) && has_refused(it))
+    };
+    asked.units.retain(|it| had_part(it) || has_vetoed(it));
     let approved = |item: &WorkItem| match &item.state {
         ItemState::Decided { decision, .. } => is_approval(decision.as_deref()),
         _ => false,
     };
     let took_part = |item: &&Arc<WorkItem>| item.state != ItemState::Closed(ClosedHow::Removed);
-    let deciding = asked.units.iter().filter(|unit| unit.part == counts);
+    let deciding = asked.units.iter().filter(|unit| unit.part == counts && had_part(unit));
     let mut deciding = deciding.flat_map(|unit| &unit.items).filter_map(|id| vote.items.get(id));
-    let stands = only_dissenters && deciding.any(|item| took_part(&item) && !approved(item));
+    let stands =
+        rules.back.only_dissenters && deciding.any(|item| took_part(&item) && !approved(item));
     let again =
         reopened(
             &asked,

@@ -14,6 +14,7 @@
 use bpmn::{ElementIndex, ElementKind, Mapping};
 
 use super::decide;
+use super::lost_refusals::{is_retracted, refuses};
 use super::permissions::{check_holder, check_person, refused};
 use crate::REJECT;
 use crate::account::rules;
@@ -27,7 +28,7 @@ use crate::event::{
     TaskOpened, TaskOrigin, VotePart,
 };
 use crate::instance::DECISION;
-use crate::instance::{ActivityState, Instance, Stage, Visit, WorkItem};
+use crate::instance::{ActivityState, Instance, Stage, Transition, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::operation::is_admin;
 use crate::people::{Opening, Seat};
@@ -154,7 +155,9 @@ pub(crate) fn remove_step(
     if inserted.by != operator.user && !is_admin(ctx, operator) {
         return Err(refused(operator, "has not inserted the step, and is not an administrator"));
     }
+    let is_own = |it: &Transition| ctx.state().account().step_of_item(it.task) == Some(step);
     let has_refused = ctx.state().account().has_step_refused(step)
+        || ctx.state().decisions().iter().any(|it| is_own(it) && refuses(it) && !is_retracted(it))
         || super::earlier_call::has_step_refused(ctx, inserted);
     if has_refused && !is_admin(ctx, operator) {
         let reason = "it has rejected, so only an administrator removes it".to_owned();
@@ -230,7 +233,9 @@ fn outdated_steps(
     };
     let is_outdated = |vote: u64| {
         rests::changed(state, branch, vote, vote).iter().any(|it| {
-            rests::outdates(ctx, node, it) || (it.is_by_initiator && rests::saw(ctx, node, it))
+            let is_hers =
+                it.is_by_initiator || state.writer_of(&it.name).is_some_and(|it| it.is_hers);
+            rests::outdates(ctx, node, it) || (is_hers && rests::saw(ctx, node, it))
         })
     };
     let steps = earlier_steps(state, branch, visit).into_iter();

@@ -263,7 +263,7 @@ pub(crate) fn silent_vetoes<'t>(
 
 /// True if a reject of this work item decides the task at once: it was made for a person with a veto, or
 /// such a person has it now. `everybody` does not mean assistants.
-fn is_veto(rules: &Approval, unit: &ItemUnit, item: &WorkItem) -> bool {
+pub(super) fn is_veto(rules: &Approval, unit: &ItemUnit, item: &WorkItem) -> bool {
     let person = match &item.state {
         ItemState::Decided { by, .. } => Some(by.as_str()),
         _ => item.owner(),

@@ -6,11 +6,12 @@ use bpmn::{Approval, Mode, ReturnParticipant};
 
 use super::rules_of;
 use super::target::{Spot, dones};
-use crate::account::rests;
-use crate::approval;
+use crate::account::{called, rests};
+use crate::approval::lost_refusals::refuses;
+use crate::approval::{self, earlier_call};
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::instance::{Task, Visit};
+use crate::instance::{Task, Transition, Visit, WorkItem};
 use crate::{ClosedHow, ItemState, people};
 
 /// The people of a task to which somebody sends the flow with these variables.
@@ -62,5 +63,18 @@ fn last_round(ctx: &Ctx<'_>, visit: &Visit, rules: &Approval) -> Option<Arc<Task
         }
         return (!handlers.is_empty()).then(|| approval::of_people(&handlers));
     };
-    approval::anew(rules, done, rules.back.only_dissenters).filter(|_| !done.is_of_step())
+    let has_refused = |item: &WorkItem| {
+        let is_own = |it: &Transition| {
+            refuses(it) && ctx.state().is_place_of(visit.element, item, &it.operator)
+        };
+        let in_call = |there: &Ctx<'_>| {
+            earlier_call::same_node(ctx, visit.element, there)
+                .is_some_and(|it| there.state().decisions().at(it).any(is_own))
+        };
+        ctx.state().decisions().at(visit.element).any(is_own)
+            || earlier_call::all(ctx)
+                .into_iter()
+                .any(|it| called::inside(ctx, it, in_call) != Some(false))
+    };
+    approval::anew(rules, done, &has_refused).filter(|_| !done.is_of_step())
 }

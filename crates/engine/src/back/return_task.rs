@@ -19,7 +19,7 @@ use crate::element::repetition;
 use crate::event::{
     BackKind, BackTo, BranchReadmitted, CallerPath, ClosedHow, IncidentCode, ItemChange,
     ItemChanged, ItemUnit, NewItem, NodeEntered, Readmission, SiblingPolicy, StraightBack,
-    StraightBackPlanned, TaskData, TaskOpened, TaskOrigin, Undone, WentBack,
+    StraightBackMissed, StraightBackPlanned, TaskData, TaskOpened, TaskOrigin, Undone, WentBack,
 };
 use crate::instance::{Instance, Stage, Task, WorkItem};
 use crate::key::LocalId;
@@ -383,6 +383,8 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     }
     if let Some(plan) = plan {
         ctx.emit(StraightBackPlanned { branch, plan: Box::new(plan) });
+    } else if back.straight_back && ctx.library.level() >= StraightBackMissed::LEVEL {
+        ctx.emit(StraightBackMissed { branch });
     }
 }
 

@@ -8,7 +8,7 @@
 use bpmn::{ElementIndex, FlowIndex};
 
 use super::{leave, take_back_results};
-use crate::account::{self, levels};
+use crate::account::{self, called, interrupted, levels};
 use crate::ctx::Ctx;
 use crate::instance::Visit;
 use crate::is_refusal;
@@ -40,8 +40,17 @@ pub(crate) fn forget(ctx: &mut Ctx<'_>, branch: LocalId, flow: FlowIndex) {
 fn is_sent_back(ctx: &Ctx<'_>, round: &[&Visit], to: ElementIndex) -> bool {
     let is_hers =
         |it: &Visit| it.decided.iter().any(|it| ctx.state().initiator() == Some(&it.operator));
-    let last = round.iter().filter(|it| levels::is_decided(it)).max_by_key(|it| it.gave);
-    last.is_some_and(|it| !is_hers(it) && ctx.state().decision_at(it).is_some_and(is_refusal))
+    let is_caught = |it: &Visit| {
+        let call = ctx.state().account().broken_off(it).filter(|it| it.is_by_error);
+        call.is_some_and(|it| called::inside(ctx, it.child, called::is_rejected) == Some(true))
+    };
+    let has_refused = |it: &Visit| {
+        ctx.state().decision_at(it).is_some_and(is_refusal)
+            || interrupted::has_refused(ctx, it)
+            || is_caught(it)
+    };
+    let decided = round.iter().filter(|it| levels::is_decided(it) || is_caught(it));
+    decided.max_by_key(|it| it.gave).is_some_and(|it| !is_hers(it) && has_refused(it))
         && round.iter().any(|it| it.element == to && is_hers(it))
 }
 

@@ -211,6 +211,11 @@ impl Directory {
         own.or_else(of_department)
     }
 
+    /// True if a person has no leader, or another works under that leader too.
+    pub(crate) fn ranks_with(&self, user: &str, other: &str) -> bool {
+        self.leader_of(user).is_none_or(|it| self.leaders_above(other).contains(&it))
+    }
+
     /// All leaders above a person, nearest first. A cycle of leaders ends where it closes. If the
     /// directory no longer says who led a leader who has left, the departments lead on.
     pub(crate) fn leaders_above(&self, user: &str) -> Vec<&str> {

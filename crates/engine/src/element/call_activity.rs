@@ -6,6 +6,7 @@ use bpmn::{Binding, CallActivity, ElementIndex};
 use expr::Value;
 
 use super::{boundary_event, compensation, io_mapping, repetition};
+use crate::account::combined::verdicts;
 use crate::account::{called, rests, words};
 use crate::back;
 use crate::command::{DefinitionRef, Variables};
@@ -76,7 +77,7 @@ pub(crate) fn prepare(
     let business_key = named.or_else(|| ctx.state().business_key().map(str::to_owned));
     let own = &ctx.state().branch(branch).locals;
     let mut variables = match (call.all_in, call.own.hands_over) {
-        (true, _) => ctx.state().variables_seen(branch),
+        (true, _) => verdicts::with_own(ctx, branch, ctx.state().variables_seen(branch)),
         (false, true) => own.clone(),
         (false, false) => Variables::new(),
     };

@@ -26,6 +26,7 @@ facts! {
         WentStraightBack(WentStraightBack),
         DecisionsUndone(DecisionsUndone),
         DebtsWaived(DebtsWaived),
+        StraightBackMissed(StraightBackMissed),
     }
 }
 
@@ -121,6 +122,18 @@ pub struct StraightBackPlanned {
     pub branch: LocalId,
     /// The plan.
     pub plan: Box<StraightBack>,
+}
+
+/// A return was to come straight back, but its way has to be walked again. That begins no new round for added approvers.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StraightBackMissed {
+    /// The branch that has gone back.
+    pub branch: LocalId,
+}
+
+impl StraightBackMissed {
+    /// The level that a partition needs for this fact.
+    pub const LEVEL: u32 = 2;
 }
 
 /// A task that the flow returned to was submitted. The skipped visits are on the active path again.

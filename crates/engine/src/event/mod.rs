@@ -149,6 +149,7 @@ impl Event {
                 code: IncidentCode::RuleBroken,
                 ..
             })) => RuleEvent::LEVEL,
+            Self::Back(BackEvent::StraightBackMissed(_)) => StraightBackMissed::LEVEL,
             Self::Dispatch(DispatchEvent::Opened(it)) => it.dispatch.level(),
             Self::Dispatch(DispatchEvent::CardChanged(_)) => CardChanged::LEVEL,
             Self::Instance(InstanceEvent::CalledAgain(_))

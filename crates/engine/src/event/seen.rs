@@ -36,9 +36,12 @@ impl Event {
                     | CallEvent::ParcelDelivered(_)
             ),
             Self::Throw(event) => !matches!(event, ThrowEvent::Compensable(_)),
-            Self::Back(event) => {
-                !matches!(event, BackEvent::StraightBackPlanned(_) | BackEvent::Readmitted(_))
-            }
+            Self::Back(event) => !matches!(
+                event,
+                BackEvent::StraightBackPlanned(_)
+                    | BackEvent::StraightBackMissed(_)
+                    | BackEvent::Readmitted(_)
+            ),
             Self::Note(event) => {
                 !matches!(event, NoteEvent::CopyRead(_) | NoteEvent::RequestMade(_))
             }

@@ -27,6 +27,7 @@ mod joins;
 mod objections;
 mod people;
 mod places;
+mod promises;
 mod rejects;
 mod renumber;
 mod request;
@@ -39,6 +40,8 @@ pub(crate) use given::Given;
 pub use imported::ImportOrigin;
 pub(crate) use objections::Objection;
 pub(crate) use people::AddedApprover;
+pub(crate) use rejects::Reject;
+pub(crate) use request::Sent;
 
 /// The account of an instance. Its numbers are revisions.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -96,6 +99,7 @@ struct Seldom {
     is_returning: bool,
     /// Who returns, if a decision in their task would be a new submit. Their changes count as one.
     returner: Option<Writer>,
+    promises: promises::Promises,
     people: people::People,
     added_runs: Vec<(people::Site, u64, RunAdded)>,
     covers: Vec<covers::Cover>,
@@ -353,10 +357,14 @@ impl Instance {
             let by = self.account.is_returning().then_some(went.operator.as_str());
             let returner = went.item.zip(by).and_then(|(item, by)| self.writer_at(item, Some(by)));
             self.account.seldom().returner = returner.filter(|it| it.is_submit);
+            self.account.seldom().promises.enter(went);
             self.enter_undone_says(went);
         }
         match event {
             BackEvent::PathCut(_) => self.account.seldom().cut_at = revision,
+            BackEvent::StraightBackPlanned(_) | BackEvent::StraightBackMissed(_) => {
+                self.account.seldom().promises.give(revision);
+            }
             BackEvent::WentStraightBack(it) => self.enter_passing(it.branch),
             BackEvent::WentBack(went) if went.kind.is_of_administrator() => {
                 self.account.unnamed_moves = [self.account.unnamed_moves[1], revision];
@@ -535,6 +543,7 @@ impl Instance {
         let Some(((task, _), writer)) = self.item(item).zip(self.writer_at(item, by)) else {
             return;
         };
+        self.enter_vote_in_step(task, item);
         if writer.is_submit {
             self.account.submitted_at = self.revision;
         }

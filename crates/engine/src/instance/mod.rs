@@ -17,7 +17,8 @@ mod variables;
 
 pub use account::ImportOrigin;
 pub(crate) use account::{
-    AddedApprover, Change, Given, Objection, Occasion, Opening, Writer, is_digest, kept, stands_for,
+    AddedApprover, Change, Given, Objection, Occasion, Opening, Reject, Sent, Writer, is_digest,
+    kept, stands_for,
 };
 pub use decided::Decisions;
 pub(crate) use decision::{DECISION, OUTCOME_VARIABLES};

@@ -6,24 +6,24 @@ use crate::one_account::Family;
 use crate::owed_people::says;
 
 const PAY: &str = "job pay pays=true -> e\nend e";
-const HOUR: &str = "wait 3600000";
-const VETO: &str = "user b who=ann,bob +veto=bob +guarded=amount";
-const START: &str = "start by=ines $amount=100";
-const CALL: &str = "<callActivity id='k'><extensionElements><zeebe:calledElement processId='child'/></extensionElements></callActivity>";
+pub(crate) const HOUR: &str = "wait 3600000";
+pub(crate) const VETO: &str = "user b who=ann,bob +veto=bob +guarded=amount";
+pub(crate) const START: &str = "start by=ines $amount=100";
+pub(crate) const CALL: &str = "<callActivity id='k'><extensionElements><zeebe:calledElement processId='child'/></extensionElements></callActivity>";
 
-fn family(text: &str, called: &str, acts: &str) -> Family {
+pub(crate) fn family(text: &str, called: &str, acts: &str) -> Family {
     let mut family = Family::of(&format!("{text}\n{PAY}"), called);
     family.members[0].may_stop = true;
     family.caller(acts);
     family
 }
 
-fn after(text: &str, acts: &str) -> String {
+pub(crate) fn after(text: &str, acts: &str) -> String {
     family(text, IDLE, acts).state()
 }
 
 /// A reject leads to the initiator's task `fix`, and from there to a node.
-fn back_to(node: &str) -> String {
+pub(crate) fn back_to(node: &str) -> String {
     format!("xor x -> fix [= decision = \"reject\"], pay default\nuser fix assignee=ines -> {node}")
 }
 
@@ -123,6 +123,15 @@ fn the_answer_of_a_worker_in_the_rejected_round_spares_nobody() {
     );
     let acts = "complete a user=lia decision=reject; complete-job k $filed=true; complete fix user=ines $note=x";
     says(&after(&text, &format!("{START}; {acts}")), "a has refused, and only the value of filed");
+}
+
+#[test]
+fn a_veto_is_waited_for_even_if_a_reject_is_only_a_word_for_the_lines() {
+    let text = format!("start s -> b\n{VETO} +onReject=line -> x\n{}", back_to("b"));
+    for (change, state) in [("", "b"), ("$amount=50", "pay")] {
+        let round = format!("complete b user=bob decision=reject; complete fix user=ines {change}");
+        assert_eq!(after(&text, &format!("{START}; {round}; complete b user=ann")), state);
+    }
 }
 
 #[test]

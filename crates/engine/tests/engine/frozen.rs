@@ -88,6 +88,9 @@ fn recorded_histories_lead_to_the_recorded_states() {
         record(&["rules/p_59_the_next_leader_takes_the_turn_of_one_who_left_meanwhile"])
     }));
     seen.extend(replay("called_again.txt", || record(&["return_task/into_an_ended_call"])));
+    seen.extend(replay("straight_back.txt", || {
+        record(&["return_task/f_33_not_straight_back_into_a_region_that_ended"])
+    }));
     seen.extend(replay("effects.txt", || {
         record(&["effects/a_job_under_way_is_awaited_and_undone"])
     }));

@@ -192,6 +192,16 @@ fn a_status_that_a_worker_sets_is_no_change_of_her_request() {
 }
 
 #[test]
+fn an_amount_that_a_later_worker_raises_goes_to_her_manager() {
+    let process =
+        format!("start s -> a\nuser a who=ines +onSelf=skip +guarded=* -> k\njob k -> pay\n{PAY}");
+    let mut family = Family::of(&process, ASKS);
+    family.caller("person max; person ines leader=max; start by=ines $amount=100");
+    family.caller("complete-job k $amount=900; complete a user=max");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
 fn whoever_has_done_her_draft_submits_anew_after_a_return() {
     let process = "start s -> d\nuser d who.initiator=true -> m\nuser m who=mgr -> c
         user c who=clerk back.resubmit=straight_back -> e\nend e";

@@ -246,6 +246,7 @@ impl Tracer<'_> {
                 to: it.plan.between.last().map(|visit| self.id_of(visit.element)),
                 ..of("task.straight_back_planned")
             },
+            BackEvent::StraightBackMissed(it) => on(it.branch, of("task.straight_back_missed")),
             BackEvent::WentStraightBack(it) => on(it.branch, of("task.went_straight_back")),
             BackEvent::DebtsWaived(it) => self.waived(it),
             BackEvent::DecisionsUndone(told) if told.undone.is_empty() => of("decisions.restored"),

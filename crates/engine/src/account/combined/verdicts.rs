@@ -123,6 +123,17 @@ pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> 
     counts.then(|| default().unwrap_or(say.value.clone()))
 }
 
+/// Stored variables as a branch reads them.
+pub(crate) fn with_own(ctx: &Ctx<'_>, branch: LocalId, mut stored: Variables) -> Variables {
+    for name in names(ctx) {
+        match read(ctx, branch, &name) {
+            Some(Value::Null) => _ = stored.remove(&*name),
+            own => stored.extend(own.map(|it| (name.into(), it))),
+        }
+    }
+    stored
+}
+
 /// The value that a variable had before any task answered, unless that approves. From a start, only a refusal counts.
 fn default_of(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> {
     let state = ctx.state();

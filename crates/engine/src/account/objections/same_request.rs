@@ -16,7 +16,7 @@ use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::data::fields::types::is_empty;
 use crate::event::{Automatic, UndoneBy};
-use crate::instance::{Instance, OUTCOME_VARIABLES, Transition, Visit};
+use crate::instance::{Instance, OUTCOME_VARIABLES, Reject, Transition, Visit};
 use crate::key::LocalId;
 
 /// Those who have refused. None if nothing is refused, and empty for a rejected call.
@@ -200,9 +200,11 @@ pub(crate) fn outlasts_initiator(ctx: &Ctx<'_>, node: ElementIndex, at: u64) -> 
 /// Who has refused the very request that a branch has at a node, here or in an earlier instance of this call. With
 /// `onReject="line"`, a reject is only a word for the lines of its round.
 pub(crate) fn refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Refusers {
-    if rules_of(ctx, node).on_reject == OnReject::Line {
-        return None;
-    }
+    (rules_of(ctx, node).on_reject != OnReject::Line).then(|| any_refusers(ctx, branch, node))?
+}
+
+/// The same, whatever `onReject` says.
+pub(crate) fn any_refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Refusers {
     let (state, mut found) = (ctx.state(), None);
     for earlier in earlier_call::with_same_request(ctx, node).into_iter().rev() {
         called::inside(ctx, earlier, |there| refusers_in(ctx, node, there, &mut found));
@@ -220,7 +222,10 @@ pub(crate) fn refusers(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Re
         let mut visits = state.visits_that_stand().into_iter().map(|it| it.1);
         // An event around the runs cuts off all of them.
         let is_among_runs = || {
-            it.is_of_run() && runs.is_empty() && is_same(it.at) && has_same_runs(ctx, node, it.at)
+            it.is_of_run()
+                && runs.is_empty()
+                && ((is_same(it.at) && has_same_runs(ctx, node, it.at))
+                    || (is_still_listed(ctx, node, it) && has_only_other_items(ctx, node, it.at)))
         };
         if (is_same_item(ctx, branch, node, it.at) || is_among_runs())
             && !visits
@@ -245,15 +250,25 @@ fn chooses_runs(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
 /// True if a guard has rejected at a revision in a run for the item that a branch has, and nothing else that could answer
 /// it has changed. The other items can't, unless it guards their list.
 pub(crate) fn is_same_item(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex, at: u64) -> bool {
-    let (state, guarded) = (ctx.state(), &rules_of(ctx, node).guarded);
+    let mut rejects = ctx.state().account().rejects_at(node);
+    rejects.any(|it| it.at == at && it.is_for_items_of(ctx.state(), branch))
+        && has_only_other_items(ctx, node, at)
+}
+
+/// True if a list that says which runs there are still has the item of a reject.
+fn is_still_listed(ctx: &Ctx<'_>, node: ElementIndex, reject: &Reject) -> bool {
+    let names = ctx.model.around(node).flat_map(|it| ctx.model.read_by_runs(it));
+    let mut values = names.filter_map(|it| ctx.state().variable(Instance::ROOT_BRANCH, it));
+    values.any(|it| matches!(it, Value::List(all) if all.iter().any(|it| reject.is_for(it))))
+}
+
+/// True for a guard if only a list of runs that it does not guard has changed since a revision.
+fn has_only_other_items(ctx: &Ctx<'_>, node: ElementIndex, at: u64) -> bool {
+    let guarded = &rules_of(ctx, node).guarded;
     let is_only_list = |name: &str| {
         chooses_runs(ctx, node, name) && guarded.iter().all(|it| it != name && it != EVERY)
     };
     !guarded.is_empty()
-        && state
-            .account()
-            .rejects_at(node)
-            .any(|it| it.at == at && it.is_for_items_of(state, branch))
         && new_values(ctx, Instance::ROOT_BRANCH, node, at).iter().all(|it| is_only_list(&it.name))
 }
 

@@ -14,7 +14,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
 use crate::data::evaluate::DECISIONS;
-use crate::instance::{Change, DECISION, Holder, Instance, Visit};
+use crate::instance::{Change, DECISION, Holder, Instance, Sent, Visit};
 use crate::key::Key;
 use crate::model;
 use crate::rights::reserved::{has_own_form, reserved};
@@ -160,7 +160,7 @@ fn is_beside_form(ctx: &Ctx<'_>, name: &str) -> bool {
 pub(in crate::account) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, until: u64) -> bool {
     let asks = |node| rules_of(ctx, node).fields.named.get(name).is_some_and(|it| it.may_write());
     let is_here = ctx.state().account().request().is_some_and(|it| {
-        it.sent.get(name).is_some_and(|at| *at < until)
+        it.sent.get(name).is_some_and(|it| it.at < until)
             || it.tasks.iter().any(|(node, at)| *at < until && asks(*node))
     });
     is_here || (ctx.model.has_calls() && called::was_entered_in(ctx, until, name))
@@ -192,7 +192,7 @@ fn is_filled_in_own_rework(ctx: &Ctx<'_>, name: &str) -> bool {
                 && !is_verdict(ctx, name)
                 && !ctx.model.stands_for_decisions(name))
     };
-    let Some((request, sent)) = sent.filter(|_| counts()) else { return false };
+    let Some((request, Sent { at: sent, task })) = sent.filter(|_| counts()) else { return false };
     // A line with `rework` has taken its round off the way, so the votes tell where people were asked.
     let visits = Vec::from_iter(ctx.state().visits_that_stand().into_iter().map(|it| it.1));
     let votes = || ctx.state().decisions().before(sent + 1);
@@ -206,7 +206,7 @@ fn is_filled_in_own_rework(ctx: &Ctx<'_>, name: &str) -> bool {
             && (ctx.state().visits(*task) > 1 || definition.start.is_none_or(is_optional))
             && !writers.any(|it| it.is_submit)
     };
-    let rework = votes().next().map(|it| it.element).filter(is_rework);
+    let rework = task.filter(is_rework);
     let ahead = can_reach(definition, rework.map(Point::Out), None);
     let passed =
         visits.iter().filter(|it| it.gave <= sent && (it.done.is_some() || !it.called.is_empty()));

@@ -21,7 +21,7 @@ use crate::people;
 struct Own<'o> {
     /// Tells the steps that come before her place. Their workers prepare the request.
     is_early: &'o dyn Fn(ElementIndex) -> bool,
-    /// True if her node guards only `*`. That also covers working variables, such as a status.
+    /// True if her node guards only `*`. That also covers working variables, such as a status. A number or list is none.
     has_working_values: bool,
 }
 
@@ -141,7 +141,9 @@ fn is_by_others_in_call(ctx: &Ctx<'_>, own: Own<'_>, name: &str, ended_at: u64) 
 
 /// True if a change came from an operator, a message, or a worker that does not prepare her request.
 fn is_from_outside(ctx: &Ctx<'_>, own: Own<'_>, name: &str, at: u64) -> bool {
-    if own.has_working_values && ctx.model.field(name).is_none() {
+    let value = ctx.state().variable(Instance::ROOT_BRANCH, name);
+    let is_figure = matches!(value, Some(Value::Number(_) | Value::List(_)));
+    if own.has_working_values && ctx.model.field(name).is_none() && !is_figure {
         return false;
     }
     let mut writes = ctx.state().account().given().get(name).into_iter().flatten();

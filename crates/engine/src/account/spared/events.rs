@@ -5,7 +5,8 @@ use bpmn::{ElementIndex, ElementKind};
 use super::refused_request::binds;
 use super::{LastWord, objections_of, spots};
 use crate::account::lost_events::is_sent;
-use crate::account::{Point, called, calls, interrupted, refusals, way};
+use crate::account::{Point, called, calls, interrupted, objections, refusals, way};
+use crate::approval::earlier_call;
 use crate::approval::lost_refusals::{is_retracted, refuses};
 use crate::back::Spot;
 use crate::ctx::Ctx;
@@ -33,22 +34,37 @@ pub(super) fn is_led_away(ctx: &Ctx<'_>, word: LastWord, spot: Spot) -> bool {
         && (payments.peek().is_none() || payments.any(|it| taken.contains(it)))
 }
 
-/// True for a task whose event has led to the refusal of a manager, if somebody below them has now decided it in time. Whoever
-/// had only a deputy may decide anew.
+/// True for a task whose event has led to a refusal, if somebody has now decided it in time whom the directory does not rank with whoever refused.
 pub(super) fn has_beaten_event(ctx: &Ctx<'_>, word: LastWord, visit: &Visit) -> bool {
-    let Some(done) = visit.done.as_ref().filter(|_| visit.number > 1) else { return false };
-    let (state, directory) = (ctx.state(), ctx.library.directory());
+    let Some(done) = visit.done.as_ref().filter(|it| !it.handlers.is_empty()) else { return false };
+    let in_earlier = |there: &Ctx<'_>| {
+        let [task, node] =
+            [visit.element, word.node].map(|it| earlier_call::same_node(ctx, it, there));
+        Some(refusers_behind_event(there, task?, node?))
+    };
+    let refusers = match word.earlier {
+        Some(key) => called::inside(ctx, key, in_earlier).flatten().unwrap_or_default(),
+        None if visit.number > 1 => refusers_behind_event(ctx, visit.element, word.node),
+        None => Vec::new(),
+    };
+    let directory = ctx.library.directory();
+    refusers.iter().any(|refuser| !done.handlers.iter().any(|it| directory.ranks_with(it, refuser)))
+}
+
+/// Who has refused at a node, or in its call, if an event of a task has led there.
+fn refusers_behind_event(ctx: &Ctx<'_>, task: ElementIndex, node: ElementIndex) -> Vec<String> {
     let leads_there = |event: &ElementIndex| {
-        state.visits(*event) > 0
+        ctx.state().visits(*event) > 0
             && way::straight_on(ctx.model.definition(), Point::In(*event))
-                .contains(&Point::In(word.node))
+                .contains(&Point::In(node))
     };
-    let has_refused = |person: &str| {
-        let mut votes = state.decisions().at(word.node).filter(|it| it.operator == person);
-        votes.any(|it| refuses(it) && !is_retracted(it))
-    };
-    ctx.model.around(visit.element).flat_map(|it| &ctx.element(it).boundary).any(leads_there)
-        && done.handlers.iter().all(|it| directory.leaders_above(it).into_iter().any(has_refused))
+    if !ctx.model.around(task).flat_map(|it| &ctx.element(it).boundary).any(leads_there) {
+        return Vec::new();
+    }
+    let own = ctx.state().decisions().at(node).filter(|it| refuses(it) && !is_retracted(it));
+    let calls = objections::calls(ctx).into_iter().filter(|it| it.call == node);
+    let below = calls.flat_map(|it| objections::refusals_in(ctx, it.child, |_, _| true));
+    own.map(|it| it.operator.clone()).chain(below.flat_map(|it| it.people)).collect()
 }
 
 /// The calls whose last instance has refused the present request, if an error event has caught that.

@@ -41,8 +41,6 @@ pub(super) struct People {
     objections: BTreeSet<ElementIndex>,
     /// The last move of an administrator, if it led to a node that was not on the way.
     detour: Option<Detour>,
-    /// For each node, the node that has last undone it by a reject, or by a return out of its branch, and when.
-    returns: BTreeMap<ElementIndex, (ElementIndex, u64)>,
     /// The open tasks and calls that the last retract has undone.
     retracted: Vec<LocalId>,
     /// The items of the repeated activities in which approvers were added, by the region visit of their runs.
@@ -112,10 +110,6 @@ impl People {
         }
         let says = self.lost_says.iter();
         self.lost_says = says.filter_map(|(at, it)| Some((new.element(*at)?, *it))).collect();
-        let returns = self.returns.iter();
-        self.returns = returns
-            .filter_map(|(at, it)| Some((new.element(*at)?, (new.element(it.0)?, it.1))))
-            .collect();
         self.objections = self.objections.iter().filter_map(|it| new.element(*it)).collect();
         self.detour = self.detour.and_then(|it| {
             Some(Detour { from: new.element(it.from)?, to: new.element(it.to)?, ..it })
@@ -170,11 +164,6 @@ impl Instance {
         self.people().is_some_and(|it| it.retracted.contains(&activity))
     }
 
-    /// The node that has last undone a node by a reject, or by a return out of its branch, and the revision of that.
-    pub(crate) fn last_return_over(&self, node: ElementIndex) -> Option<(ElementIndex, u64)> {
-        self.people()?.returns.get(&node).copied()
-    }
-
     pub(crate) fn detour(&self) -> Option<Detour> {
         self.people()?.detour
     }
@@ -220,12 +209,6 @@ impl Instance {
         let people = &mut self.account.seldom().people;
         people.lost_says.extend(lost);
         people.retracted = retracted;
-        let target = went.path.iter().find(|it| it.is_target).map(|it| it.branch);
-        let leaves =
-            went.path.iter().any(|it| Some(it.element) == returned && Some(it.branch) != target);
-        if let Some(from) = went.from.filter(|_| leaves || went.kind == BackKind::Rejected) {
-            people.returns.extend(went.path.iter().map(|it| (it.element, (from, self.revision))));
-        }
     }
 
     /// An activity is about to be cancelled. Somebody may want to return, and wait for the others.

@@ -45,6 +45,11 @@ impl Reject {
         self.is_of_run() && self.items == state.items_around(branch)
     }
 
+    /// True if it was said in the run for an item, and no other run was around that.
+    pub(crate) fn is_for(&self, item: &Value) -> bool {
+        self.items == [kept(item)]
+    }
+
     fn has_place(&self, state: &Instance, item: &WorkItem) -> bool {
         state.is_place_of(self.node, item, &self.person)
             || (self.offered_to.iter().any(|it| !it.is_empty()) && self.offered_to == offer(item))

@@ -27,6 +27,7 @@ impl Account {
                 nodes.filter_map(|(it, at)| Some((new.element(*it)?, *at))).collect();
             seldom.asked_again =
                 seldom.asked_again.iter().filter_map(|it| new.element(*it)).collect();
+            seldom.promises.renumber(new);
             seldom.people.renumber(new);
             seldom.objections.renumber(new);
             seldom.added_runs.retain_mut(|it| new.element(it.0.1).map(|to| it.0.1 = to).is_some());

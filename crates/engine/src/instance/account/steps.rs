@@ -18,11 +18,18 @@ pub(super) struct Steps {
     runs: BTreeMap<LocalId, Vec<LocalId>>,
     /// Those whose last task was refused.
     refused: BTreeSet<LocalId>,
+    /// The step of each work item that somebody has decided.
+    items: BTreeMap<LocalId, LocalId>,
 }
 
 impl Account {
     pub(crate) fn has_step_refused(&self, step: LocalId) -> bool {
         self.seldom.as_ref().is_some_and(|it| it.steps.refused.contains(&step))
+    }
+
+    /// The step that a work item was of, once that is decided.
+    pub(crate) fn step_of_item(&self, item: LocalId) -> Option<LocalId> {
+        self.seldom.as_ref()?.steps.items.get(&item).copied()
     }
 
     /// The number of visits of its node that a step came too late for.
@@ -65,6 +72,12 @@ impl Instance {
         let own = tasks.filter(|(id, it)| is_theirs(**id) && !has_passed(it.branch));
         let runs = Vec::from_iter(own.filter_map(|(_, it)| self.parallel_run(it.branch)));
         self.bind_step(step, runs);
+    }
+
+    pub(super) fn enter_vote_in_step(&mut self, task: LocalId, item: LocalId) {
+        if let Some(&TaskOrigin::Inserted { step }) = self.task(task).map(|it| &it.origin) {
+            self.account.seldom().steps.items.insert(item, step);
+        }
     }
 
     pub(super) fn enter_word_of_step(&mut self, task: LocalId, word: Option<&str>) {

@@ -26,8 +26,8 @@ impl Instance {
             }
             BackEvent::WentStraightBack(went) => self.went_straight_back(went.branch),
             BackEvent::DecisionsUndone(told) => self.undo_decisions(told),
-            // Only the account keeps it.
-            BackEvent::DebtsWaived(_) => {}
+            // Only the account keeps these.
+            BackEvent::DebtsWaived(_) | BackEvent::StraightBackMissed(_) => {}
         }
     }
 

@@ -446,6 +446,7 @@ fn back(driver: &Driver, event: &BackEvent) -> String {
             let people = plan.vote.as_deref().map(people).unwrap_or_default();
             format!("b{branch} goes straight back to {}", people.join(","))
         }
+        BackEvent::StraightBackMissed(it) => format!("b{} can't go straight back", it.branch),
         BackEvent::WentStraightBack(WentStraightBack { branch }) => {
             format!("b{branch} has passed what it skips")
         }
