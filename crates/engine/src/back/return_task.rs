@@ -381,9 +381,16 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     if !is_there && !planted::is(planted::Bug::TokenLostOnReturn) {
         open(ctx, back.to.spot.branch, back, vote);
     }
+    if back.straight_back {
+        promise(ctx, branch, plan);
+    }
+}
+
+/// Records that a branch is to come straight back, with the plan if that is possible.
+fn promise(ctx: &mut Ctx<'_>, branch: LocalId, plan: Option<StraightBack>) {
     if let Some(plan) = plan {
         ctx.emit(StraightBackPlanned { branch, plan: Box::new(plan) });
-    } else if back.straight_back && ctx.library.level() >= StraightBackMissed::LEVEL {
+    } else if ctx.library.level() >= StraightBackMissed::LEVEL {
         ctx.emit(StraightBackMissed { branch });
     }
 }
