@@ -195,10 +195,12 @@ fn a_status_that_a_worker_sets_is_no_change_of_her_request() {
 fn an_amount_that_a_later_worker_raises_goes_to_her_manager() {
     let process =
         format!("start s -> a\nuser a who=ines +onSelf=skip +guarded=* -> k\njob k -> pay\n{PAY}");
-    let mut family = Family::of(&process, ASKS);
-    family.caller("person max; person ines leader=max; start by=ines $amount=100");
-    family.caller("complete-job k $amount=900; complete a user=max");
-    assert_eq!(family.state(), "pay");
+    for amount in ["900", "\"900\""] {
+        let mut family = Family::of(&process, ASKS);
+        family.caller("person max; person ines leader=max; start by=ines $amount=100");
+        family.caller(&format!("complete-job k $amount={amount}; complete a user=max"));
+        assert_eq!(family.state(), "pay");
+    }
 }
 
 #[test]

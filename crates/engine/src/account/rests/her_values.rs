@@ -108,7 +108,7 @@ fn is_by_others(ctx: &Ctx<'_>, own: Own<'_>, name: &str, after: u64, before: u64
         Some(it) if !it.person.is_empty() => state.initiator() != Some(&it.person),
         Some(call) if !change.is_by_person() => is_by_others_in_call(ctx, own, name, call.vote),
         _ if change.occasion == Occasion::Other && old.is_some() => {
-            is_from_outside(ctx, own, name, at)
+            is_from_outside(ctx, own, (name, old.as_ref()), at)
         }
         _ => change.is_by_person(),
     };
@@ -140,9 +140,15 @@ fn is_by_others_in_call(ctx: &Ctx<'_>, own: Own<'_>, name: &str, ended_at: u64) 
 }
 
 /// True if a change came from an operator, a message, or a worker that does not prepare her request.
-fn is_from_outside(ctx: &Ctx<'_>, own: Own<'_>, name: &str, at: u64) -> bool {
+fn is_from_outside(
+    ctx: &Ctx<'_>,
+    own: Own<'_>,
+    (name, old): (&str, Option<&Value>),
+    at: u64,
+) -> bool {
     let value = ctx.state().variable(Instance::ROOT_BRANCH, name);
-    let is_figure = matches!(value, Some(Value::Number(_) | Value::List(_)));
+    let is_figure =
+        [old, value].iter().any(|it| matches!(it, Some(Value::Number(_) | Value::List(_))));
     if own.has_working_values && ctx.model.field(name).is_none() && !is_figure {
         return false;
     }
