@@ -3,6 +3,7 @@
 //! Facts name things by number. A `Tracer` reads them from the first one on and adds the names from
 //! the definition. It must never decide anything or leave out a fact.
 
+mod back;
 mod dispatch;
 mod flow;
 mod people;
