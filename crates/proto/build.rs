@@ -5,7 +5,10 @@ use std::error::Error;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-use protox::prost_reflect::{DescriptorPool, MessageDescriptor, MethodDescriptor};
+use protox::prost_reflect::prost::Message as _;
+use protox::prost_reflect::{
+    DescriptorPool, DynamicMessage, MessageDescriptor, MethodDescriptor, Value,
+};
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=quorate");
@@ -17,8 +20,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut compiler = protox::Compiler::new(["."])?;
     compiler.include_imports(true).include_source_info(true).open_files(files)?;
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
-    // Encoded by the compiler itself: the types of descriptors would leave our options out.
-    std::fs::write(out.join("descriptors.bin"), compiler.encode_file_descriptor_set())?;
+    std::fs::write(out.join("descriptors.bin"), descriptors(&compiler)?)?;
     std::fs::write(out.join("requests.rs"), calls(&compiler.descriptor_pool())?)?;
     let mut config = prost_build::Config::new();
     config.enable_type_names();
@@ -30,6 +32,28 @@ fn main() -> Result<(), Box<dyn Error>> {
     // Others serve this one, so it is no part of the API.
     prost_build::compile_fds(protox::compile(["quorate/handler/v1/handler.proto"], ["."])?)?;
     Ok(())
+}
+
+/// The descriptors with their comments. Every start of the program reads them, so the places without a comment are
+/// left out.
+fn descriptors(compiler: &protox::Compiler) -> Result<Vec<u8>, Box<dyn Error>> {
+    // The types of descriptors would leave our options out.
+    let set = compiler.descriptor_pool().get_message_by_name("google.protobuf.FileDescriptorSet");
+    let set = set.ok_or("no file imports descriptor.proto")?;
+    let mut set = DynamicMessage::decode(set, &compiler.encode_file_descriptor_set()[..])?;
+    let files = list(&mut set, "file").into_iter().flatten().filter_map(Value::as_message_mut);
+    let infos =
+        files.filter_map(|it| it.get_field_by_name_mut("source_code_info")?.as_message_mut());
+    let has_comment =
+        |place: &DynamicMessage| place.fields().any(|it| it.0.name().ends_with("comments"));
+    for places in infos.filter_map(|it| list(it, "location")) {
+        places.retain(|it| it.as_message().is_some_and(has_comment));
+    }
+    Ok(set.encode_to_vec())
+}
+
+fn list<'m>(of: &'m mut DynamicMessage, name: &str) -> Option<&'m mut Vec<Value>> {
+    of.get_field_by_name_mut(name)?.as_list_mut()
 }
 
 /// What every request says of itself. Methods that are another name of one, and those that answer with
