@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # build.sh PROGRAM FOLDER packs a program that is built already as a .deb and as a tar. `make package` calls it.
+# COMPRESSION is the level of gzip, from 1 to 9.
 set -euo pipefail
 usage='usage: build.sh PROGRAM FOLDER'
 program=$(realpath "${1:?$usage}")
@@ -8,7 +9,7 @@ out=$(realpath "$2")
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 umask 022
 version=$("$program" --version | cut -d' ' -f2) architecture=$(dpkg --print-architecture)
-work=$(mktemp -d)
+level=${COMPRESSION:-6} work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # Both have the documents, and what these link to for operators.
@@ -44,7 +45,7 @@ install -D --mode=0755 "$program" "$work/$name/quorate"
 add_documents "$work/$name"
 add_completion bash "$work/$name/completions/quorate.bash"
 add_completion zsh "$work/$name/completions/_quorate"
-tar --create --gzip --owner=0 --group=0 --directory "$work" --file "$out/$name.tar.gz" "$name"
+tar --create --use-compress-program "gzip -$level" --owner=0 --group=0 --directory "$work" --file "$out/$name.tar.gz" "$name"
 
 deb=$work/deb
 install -D --mode=0755 "$program" "$deb/usr/bin/quorate"
@@ -74,7 +75,7 @@ Description: replicated BPMN engine
  Quorate runs approvals and other processes. Three nodes form a cluster
  that loses nothing when one of them fails.
 END
-dpkg-deb --build --root-owner-group -Zgzip -z6 "$deb" "$out/quorate_${version}_$architecture.deb" >/dev/null
+dpkg-deb --build --root-owner-group -Zgzip -z"$level" "$deb" "$out/quorate_${version}_$architecture.deb" >/dev/null
 
 cd "$out"
 sha256sum "$name.tar.gz" "quorate_${version}_$architecture.deb" | tee SHA256SUMS

@@ -48,7 +48,8 @@ fn the_packages_have_a_program_that_runs_and_a_hardened_unit() {
     }
     let folder = tempfile::tempdir().unwrap();
     let at = |name: &str| folder.path().join(name);
-    let sums = run(command(root().join("packaging/build.sh")).arg(server_binary()).arg(at("")));
+    let mut build = command(root().join("packaging/build.sh"));
+    let sums = run(build.env("COMPRESSION", "1").arg(server_binary()).arg(at("")));
     let names: Vec<_> = sums.lines().filter_map(|line| line.split_whitespace().nth(1)).collect();
     let [tar, deb] = names[..] else { panic!("{sums}") };
     run(command("tar").arg("-xf").arg(at(tar)).arg("-C").arg(at("")));
