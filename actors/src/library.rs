@@ -27,6 +27,8 @@ pub struct Deployed<'a> {
     unstored: Option<&'a Unstored>,
     /// Read once, so that all rules of a step see the same people.
     directory: OnceCell<Arc<Directory>>,
+    /// The versions that were picked. A step asks for those of its calls many times.
+    picked: RefCell<Vec<(String, Pick, Option<u32>)>>,
     /// The instances that were read last, newest first.
     instances: RefCell<VecDeque<Instance>>,
     failed: RefCell<Option<Failure>>,
@@ -36,8 +38,8 @@ impl<'a> Deployed<'a> {
     /// The library of a partition.
     #[must_use]
     pub fn new(store: &'a dyn Store, models: &'a Models) -> Self {
-        let (directory, instances, failed) = Default::default();
-        Self { store, models, outside: None, unstored: None, directory, instances, failed }
+        let (directory, picked, instances, failed) = Default::default();
+        Self { store, models, outside: None, unstored: None, directory, picked, instances, failed }
     }
 
     /// The library as it would be if these files had just been deployed.
@@ -76,7 +78,13 @@ impl<'a> Deployed<'a> {
 
     /// The version of the definition `key` that `pick` selects.
     fn pick(&self, key: &str, pick: &Pick) -> Option<u32> {
-        self.read(self.find(key, pick))?
+        let mut picked = self.picked.borrow_mut();
+        if let Some(known) = picked.iter().find(|it| it.0 == key && it.1 == *pick) {
+            return known.2;
+        }
+        let version = self.read(self.find(key, pick))?;
+        picked.push((key.to_owned(), pick.clone(), version));
+        version
     }
 
     /// The result of a read. A failure is kept for [`Deployed::outcome`].

@@ -35,7 +35,7 @@ pub(crate) fn is_chosen_by(ctx: &Ctx<'_>, way: &[&Visit], step: &Visit, name: &s
     agreed.any(|it| {
         (it.gave < step.gave || it.called.is_empty())
             && (chooses_people(ctx, it.element, name) || is_by_lines(it.element))
-            && leads_to(ctx, step, it.element)
+            && ctx.model.leads_to(step.element, it.element)
             && !is_sent_back_beside(ctx, it.element)
     })
 }
@@ -64,7 +64,7 @@ pub(super) fn before(ctx: &Ctx<'_>, spot: Spot) -> Vec<Spot> {
     way.retain(|it| it.visit(state).gave < newest.gave);
     let mut elements =
         BTreeMap::from_iter(way.iter().map(|it| it.visit(state)).map(|it| (it.element, it)));
-    elements.retain(|_, it| leads_to(ctx, it, newest.element));
+    elements.retain(|_, it| ctx.model.leads_to(it.element, newest.element));
     way.retain(|it| elements.contains_key(&it.visit(state).element));
     way.sort_by_key(|it| it.visit(state).gave);
     let (mut found, mut round) = (Vec::new(), Vec::new());
@@ -142,8 +142,9 @@ pub(crate) fn has_own_item(ctx: &Ctx<'_>, round: &[&Visit], node: ElementIndex) 
 fn varies(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let behind = can_reach(ctx.model.definition(), [Point::Out(node)], None);
     let standing = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
-    let mut in_loop =
-        standing.filter(|it| behind.contains(&Point::In(it.element)) && leads_to(ctx, it, node));
+    let mut in_loop = standing.filter(|it| {
+        behind.contains(&Point::In(it.element)) && ctx.model.leads_to(it.element, node)
+    });
     in_loop.any(|visit| changed_at(ctx, visit).any(|it| ctx.model.made_of(it).contains(name)))
 }
 
@@ -187,10 +188,6 @@ pub(crate) fn is_job(ctx: &Ctx<'_>, visit: &Visit) -> bool {
 pub(crate) fn pays(ctx: &Ctx<'_>, visit: &Visit) -> bool {
     way::pays(ctx.element(visit.element))
         || (!visit.called.is_empty() && calls::sends(ctx, visit.element))
-}
-
-fn leads_to(ctx: &Ctx<'_>, from: &Visit, node: ElementIndex) -> bool {
-    can_reach(ctx.model.definition(), [Point::Out(from.element)], None).contains(&Point::In(node))
 }
 
 pub(crate) fn is_decided(visit: &Visit) -> bool {

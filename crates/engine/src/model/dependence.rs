@@ -9,6 +9,7 @@ use bpmn::{
 use expr::Value;
 
 use super::{Model, Role, locals, results, sources};
+use crate::account::{Point, can_reach};
 use crate::command::Variables;
 use crate::data::evaluate::DECISIONS;
 use crate::instance::DECISION;
@@ -117,6 +118,15 @@ impl Model {
         all.filter(move |(at, _)| is_within(*at)).flat_map(|(_, it)| set_by(it))
     }
 
+    /// True if a token that leaves one element can come to another.
+    pub(crate) fn leads_to(&self, from: ElementIndex, to: ElementIndex) -> bool {
+        let behind = self.behind[from.0 as usize].get_or_init(|| {
+            let all = can_reach(&self.definition, [Point::Out(from)], None);
+            self.definition.indices().map(|it| all.contains(&Point::In(it))).collect()
+        });
+        behind[to.0 as usize]
+    }
+
     /// The elements whose lines, people or results are chosen by a variable.
     pub(crate) fn choosing_by(&self, name: &str) -> Vec<ElementIndex> {
         let choosers = sources::choosers(&self.definition).into_iter();
@@ -133,6 +143,10 @@ impl Model {
 
     /// The expressions that do so, each with its element.
     pub(crate) fn building_on(&self, name: &str) -> Vec<(ElementIndex, &Expression)> {
+        let mut derivations = self.derivations.get_or_init(|| self.find_derivations()).iter();
+        if !derivations.any(|it| it.made == name) {
+            return Vec::new();
+        }
         let found = sources::choosers(&self.definition).into_iter().filter(|it| {
             matches!(&it.role, Role::Computes(Some(made)) if **made == *name)
                 && self.read_by(it.expression).any(|it| &**it == name)

@@ -72,6 +72,8 @@ pub struct Model {
     runs: BTreeMap<ElementIndex, RunNames>,
     /// Found when they are first needed, once all expressions are parsed.
     derivations: OnceLock<Vec<dependence::Derivation>>,
+    /// For each element, which ones a token can enter behind it. Found when that is first asked.
+    behind: Vec<OnceLock<Box<[bool]>>>,
     /// The tasks whose variables only their decisions name.
     open_tables: Vec<ElementIndex>,
     /// The same model with other such names.
@@ -148,6 +150,7 @@ impl Model {
                 .collect(),
             open_tables: table_outputs::open_tables(&definition),
             variant: OnceLock::new(),
+            behind: vec![OnceLock::new(); definition.elements.len()],
             definition,
             feel,
             uel,

@@ -14,8 +14,7 @@ use crate::instance::Visit;
 
 /// The work that goes out in each round of a drawn loop.
 pub(super) fn instalments(ctx: &Ctx<'_>) -> Vec<ElementIndex> {
-    let is_in_loop =
-        |it| can_reach(ctx.model.definition(), [Point::Out(it)], None).contains(&Point::In(it));
+    let is_in_loop = |it| ctx.model.leads_to(it, it);
     choices::all(ctx).filter(|it| has_effect(ctx.element(*it)) && is_in_loop(*it)).collect()
 }
 
@@ -73,8 +72,7 @@ pub(super) fn is_next_request(ctx: &Ctx<'_>, script: &Visit, name: &str) -> bool
 /// changed it, or what is made of it.
 pub(super) fn is_counted_on(ctx: &Ctx<'_>, reader: &Visit, name: &str) -> bool {
     let (state, model, steps) = (ctx.state(), ctx.model, ctx.model.building_on(name));
-    let leads =
-        |from, to| can_reach(model.definition(), [Point::Out(from)], None).contains(&Point::In(to));
+    let leads = |from, to| model.leads_to(from, to);
     let is_index = |(at, by): &(ElementIndex, &Expression)| {
         model.read_by(by).all(|it| &**it == name)
             && leads(*at, reader.element)

@@ -217,5 +217,6 @@ fn is_filled_in_own_rework(ctx: &Ctx<'_>, name: &str) -> bool {
 /// True if a node guards a variable, or a field that it is calculated from.
 pub(in crate::account) fn guards_source_of(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let sources = || ctx.model.entered_behind(&BTreeSet::from([name.to_owned()]));
-    guards(ctx, node, name) || sources().iter().any(|it| guards(ctx, node, it))
+    guards(ctx, node, name)
+        || (ctx.model.field(name).is_some() && sources().iter().any(|it| guards(ctx, node, it)))
 }

@@ -9,9 +9,9 @@ use crate::key::{LocalId, Millis};
 /// All that can change within a step and alter the answer: the revision, the branch, and the two clocks.
 type Question = (u64, Option<LocalId>, [Millis; 2]);
 
-/// The last question with its answer.
+/// The last questions with their answers: one about the whole instance, and one about a branch.
 #[derive(Default)]
-pub(crate) struct LastFound(RefCell<Option<(Question, Vec<Entry>)>>);
+pub(crate) struct LastFound([RefCell<Option<(Question, Vec<Entry>)>>; 2]);
 
 pub(super) fn or_find(
     ctx: &Ctx<'_>,
@@ -23,8 +23,8 @@ pub(super) fn or_find(
         return find();
     }
     let question = (ctx.state().revision(), to, [ctx.now, ctx.clock]);
-    let known = ctx.outdated.0.take().filter(|it| it.0 == question);
-    let found = known.map_or_else(find, |it| it.1);
-    ctx.outdated.0.replace(Some((question, found.clone())));
+    let last = &ctx.outdated.0[usize::from(to.is_some())];
+    let found = last.take().filter(|it| it.0 == question).map_or_else(find, |it| it.1);
+    last.replace(Some((question, found.clone())));
     found
 }
