@@ -354,7 +354,9 @@ impl State {
             || (step.events.is_empty() && (request_of(task).is_none() || step.awaits.is_some()))
         {
             self.keep(loaded);
-            let account = dry_run.then(|| Box::new(Arrears::of(&after, &step.after)));
+            let library = Deployed::of(&context.ports);
+            let account = dry_run.then(|| Box::new(Arrears::of(&after, &library, &step.after)));
+            library.outcome()?;
             let answered = Answered { account, ..replied(None, reply) };
             return Ok(Decided::Done(step.awaits.map_or(Ran::Answered(answered), Ran::Awaits)));
         }

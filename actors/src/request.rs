@@ -366,8 +366,12 @@ impl Arrears {
 
     /// The account of an instance.
     #[must_use]
-    pub fn of(model: &engine::Model, instance: &engine::Instance) -> Self {
-        let mut owed = engine::owed(model, instance);
+    pub fn of(
+        model: &engine::Model,
+        library: &dyn engine::Library,
+        instance: &engine::Instance,
+    ) -> Self {
+        let mut owed = engine::owed(model, library, instance);
         let mut changes = engine::changes_after_approval(model, instance);
         owed.truncate(Self::ENTRIES_MAX);
         changes.truncate(Self::ENTRIES_MAX);

@@ -65,7 +65,7 @@ use crate::element::compensation::is_handler;
 use crate::event::{DebtKind, IncidentCode};
 use crate::instance::{Instance, Measure};
 use crate::key::LocalId;
-use crate::library::NoLibrary;
+use crate::library::{Library, NoLibrary};
 use crate::limits::Limits;
 use crate::model::Model;
 
@@ -235,14 +235,24 @@ pub(crate) fn reading<T>(
     instance: &Instance,
     read: impl FnOnce(&Ctx<'_>) -> T,
 ) -> T {
+    reading_family(model, &NoLibrary, instance, read)
+}
+
+/// The same with its callers, what it has called, and the directory.
+fn reading_family<T>(
+    model: &Model,
+    library: &dyn Library,
+    instance: &Instance,
+    read: impl FnOnce(&Ctx<'_>) -> T,
+) -> T {
     let (limits, now) = (Limits::default(), instance.started_at());
-    read(&Ctx::new(model, &NoLibrary, instance, now, &limits, &Command::Cancel))
+    read(&Ctx::new(model, library, instance, now, &limits, &Command::Cancel))
 }
 
 /// What a running instance owes besides its open work items: what the last check would miss, the
 /// decisions of people whose turn has not come, and the temporary steps that are still to come.
 #[must_use]
-pub fn owed(model: &Model, instance: &Instance) -> Vec<Debt> {
+pub fn owed(model: &Model, library: &dyn Library, instance: &Instance) -> Vec<Debt> {
     if !instance.has_started() || instance.outcome().is_some() {
         return Vec::new();
     }
@@ -253,7 +263,7 @@ pub fn owed(model: &Model, instance: &Instance) -> Vec<Debt> {
         names,
         needs_move: false,
     };
-    let mut all = reading(model, instance, |ctx| {
+    let (mut all, steps) = reading_family(model, library, instance, |ctx| {
         let mut missing = last_check::missing(ctx, None);
         // Some debts show only at the payment or the end that they have stopped.
         let stops = instance.incidents().values().filter(|it| it.code == IncidentCode::NotEarned);
@@ -262,10 +272,13 @@ pub fn owed(model: &Model, instance: &Instance) -> Vec<Debt> {
                 missing.push(debt);
             }
         }
-        Vec::from_iter(missing.into_iter().filter(|it| it.kind != DebtKind::Step).map(|it| Debt {
+        let own = missing.into_iter().filter(|it| it.kind != DebtKind::Step).map(|it| Debt {
             needs_move: !it.can_be_asked_again(ctx),
             ..debt(it.kind, it.element, it.people, it.names)
-        }))
+        });
+        let steps = instance.inserted().iter();
+        let steps = steps.filter(|it| !waivers::covers(ctx, DebtKind::Step, it.0.0.into()));
+        (Vec::from_iter(own), Vec::from_iter(steps.map(|it| it.1)))
     });
     for (id, open) in instance.activities().having(Measure::Tasks).take(crate::CURRENT_MAX) {
         let Some(task) = instance.task(*id).filter(|_| model.is_main(open.element)) else {
@@ -277,8 +290,9 @@ pub fn owed(model: &Model, instance: &Instance) -> Vec<Debt> {
             all.push(debt(DebtKind::Decision, open.element, people, Vec::new()));
         }
     }
-    let steps = instance.inserted().values();
-    all.extend(steps.map(|it| debt(DebtKind::Step, it.element, it.users.clone(), Vec::new())));
+    all.extend(
+        steps.iter().map(|it| debt(DebtKind::Step, it.element, it.users.clone(), Vec::new())),
+    );
     all
 }
 

@@ -88,7 +88,7 @@ fn a_fault_in_any_part_stops_the_request_and_names_what_is_missing() {
             driver.instance.parcels().is_empty()
                 && driver.instance.activities().sum(engine::Measure::Jobs) == 0
         );
-        let owed = owed(&driver.model, &driver.instance);
+        let owed = owed(&driver.model, &driver.library, &driver.instance);
         assert_eq!(
             owed.iter().map(|it| (it.kind, it.node.as_str())).collect::<Vec<_>>(),
             [(kind, "a")]

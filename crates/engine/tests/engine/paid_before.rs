@@ -267,8 +267,9 @@ fn a_refund_that_was_skipped_frees_no_payment() {
     says(&family.caller(&format!("mend #{} {SKIP}", family.incident())), "pay is not undone");
     family.caller("complete a user=cfo");
     says(&family.state(), PAID);
-    let Driver { model, instance, .. } = &family.members[0];
-    let debts = Vec::from_iter(owed(model, instance).into_iter().map(|it| (it.kind, it.node)));
+    let Driver { model, library, instance, .. } = &family.members[0];
+    let debts =
+        Vec::from_iter(owed(model, library, instance).into_iter().map(|it| (it.kind, it.node)));
     assert_eq!(debts, [(DebtKind::Payment, "pay".to_owned())]);
     family.caller(&format!("mend #{} {SKIP}", family.incident()));
     assert_eq!(family.state(), "pay");

@@ -71,12 +71,7 @@ fn leave_out(variables_json: &mut String, tables: &[&str]) {
 }
 
 /// The account of an instance without the names that a form hides.
-fn account(
-    model: &Model,
-    instance: &Instance,
-    shown: &Shown,
-) -> (Vec<v1::Debt>, Vec<v1::LateChange>) {
-    let mut account = Arrears::of(model, instance);
+fn as_shown(mut account: Arrears, shown: &Shown) -> (Vec<v1::Debt>, Vec<v1::LateChange>) {
     account.owed.iter_mut().for_each(|debt| debt.names.retain(|name| shown.has(name)));
     account.changes.retain(|change| shown.has(&change.name));
     convert::account(account)
@@ -117,7 +112,8 @@ impl Reading<'_> {
             engine::demands(&model, &instance, of).ok_or_else(missing)?;
         let absent = engine::absent_with(&model, &instance, task.local(), &Variables::new());
         let actions = user.map(|it| self.actions(&model, &instance, task, it));
-        let (owed, changed_after_approval) = account(&model, &instance, &Shown::by(fields));
+        let (owed, changed_after_approval) =
+            as_shown(self.account(&model, &instance)?, &Shown::by(fields));
         Ok(v1::GetTaskReply {
             task: Some(view),
             variables_json: convert::json::text(variables),
@@ -134,6 +130,15 @@ impl Reading<'_> {
             other_words: engine::other_words(&model, &instance, of),
             position: None,
         })
+    }
+
+    /// What an instance owes, also for the instances that it has called.
+    pub(super) fn account(&self, model: &Model, instance: &Instance) -> Answered<Arrears> {
+        let store = GroupStore(self.reader.clone());
+        let library = Deployed::new(&store, &self.reads.models);
+        let account = Arrears::of(model, &library, instance);
+        library.outcome()?;
+        Ok(account)
     }
 
     /// What a person may do with a work item.

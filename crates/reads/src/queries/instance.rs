@@ -123,7 +123,7 @@ impl Reading<'_> {
         let standing = Standing::of(&model, &instance);
         let title = instance.description().and_then(|it| it.title.clone());
         let (substituted, account) = match with_variables {
-            true => (self.substituted(&instance, &standing)?, Arrears::of(&model, &instance)),
+            true => (self.substituted(&instance, &standing)?, self.account(&model, &instance)?),
             false => Default::default(),
         };
         let imported = instance.imported().map(|it| {

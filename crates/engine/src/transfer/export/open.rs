@@ -163,7 +163,7 @@ impl Reader {
             !it.at.is_over() && it.path.last().is_some_and(|it| it.straight_back.is_some())
         });
         let has_debts = self.model.as_ref().is_some_and(|model| {
-            crate::owed(model, &state)
+            crate::owed(model, &crate::NoLibrary, &state)
                 .iter()
                 .any(|it| !matches!(it.kind, crate::DebtKind::Decision | crate::DebtKind::Refusal))
         });
