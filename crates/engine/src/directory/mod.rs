@@ -211,9 +211,23 @@ impl Directory {
         own.or_else(of_department)
     }
 
-    /// True if a person has no leader, or another works under that leader too.
+    /// True if another works under a person's leader too, or if that person is a head without one.
     pub(crate) fn ranks_with(&self, user: &str, other: &str) -> bool {
-        self.leader_of(user).is_none_or(|it| self.leaders_above(other).contains(&it))
+        match self.leader_of(user) {
+            Some(leader) => self.leaders_above(other).contains(&leader),
+            None => {
+                user == other || self.may_be_head(user) || self.leaders_above(other).contains(&user)
+            }
+        }
+    }
+
+    /// True for somebody who is their own leader, or who has none entered and leads a top department.
+    pub(crate) fn may_be_head(&self, user: &str) -> bool {
+        let mut tops = self.departments.values().filter(|it| it.parent.is_none());
+        match self.people.get(user).and_then(|it| it.leader.as_deref()) {
+            Some(leader) => leader == user,
+            None => tops.any(|it| it.leader.as_deref() == Some(user)),
+        }
     }
 
     /// All leaders above a person, nearest first. A cycle of leaders ends where it closes. If the

@@ -199,25 +199,16 @@ fn too_short(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
     })
 }
 
-/// True for somebody who is their own leader, or who has none entered and leads a top department.
-fn may_be_head(directory: &Directory, person: &str) -> bool {
-    let mut tops = directory.departments.values().filter(|it| it.parent.is_none());
-    match own_leader(directory, person) {
-        Some(leader) => leader == person,
-        None => tops.any(|it| it.leader.as_deref() == Some(person)),
-    }
-}
-
 /// The gap if somebody has no leader, although the directory plainly shows another head of the company.
 fn below_head(directory: &Directory, last: &str) -> Option<Gap> {
-    if may_be_head(directory, last) || directory.leader_of(last).is_some() {
+    if directory.may_be_head(last) || directory.leader_of(last).is_some() {
         return None;
     }
     let tops = Vec::from_iter(directory.departments.values().filter(|it| it.parent.is_none()));
     let of_only_top = tops.first().filter(|_| tops.len() == 1).and_then(|it| it.leader.as_deref());
     let own = directory.people.iter().filter(|it| it.1.leader.as_ref() == Some(it.0));
     let mut heads = of_only_top.into_iter().chain(own.map(|it| it.0.as_str()));
-    let head = heads.find(|it| directory.is_active(it) && may_be_head(directory, it))?;
+    let head = heads.find(|it| directory.is_active(it) && directory.may_be_head(it))?;
     Some(wrong_leader(&format!("{last} has no leader, but the head of the company is {head}")))
 }
 
@@ -266,7 +257,7 @@ fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Gap {
         let words = format!("the directory does not know {last}, nor a leader above");
         return Gap::new(GapKind::Lost, words);
     };
-    let has_head = || chain.iter().chain([&person]).any(|it| may_be_head(directory, it));
+    let has_head = || chain.iter().chain([&person]).any(|it| directory.may_be_head(it));
     if directory.leader_of(last).is_some() && !has_head() {
         return circle(last);
     }

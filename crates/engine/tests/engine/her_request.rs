@@ -184,11 +184,32 @@ fn a_task_that_finds_somebody_by_her_name_is_not_hers() {
 }
 
 #[test]
-fn a_status_that_a_worker_sets_is_no_change_of_her_request() {
-    let process = format!("start s -> a\nuser a who=ines +onSelf=skip +guarded=* -> pay\n{PAY}");
+fn an_unguarded_status_that_a_worker_sets_is_no_change_of_her_request() {
+    let process = format!(
+        "start s -> a\nuser a who=ines +onSelf=skip +guarded=* +unguarded=status -> pay\n{PAY}"
+    );
     let mut family = Family::of(&process, ASKS);
     family.caller("start by=ines $amount=100 $status=new; complete-job pay $status=paid");
     assert_eq!(family.state(), "completed e");
+}
+
+#[test]
+fn a_text_that_others_change_goes_to_her_manager() {
+    let process = format!(
+        "start s -> a\nuser a who=ines +onSelf=skip +guarded=* -> m\ncatch m message=m -> k
+        job k -> pay\n{PAY}"
+    );
+    for change in [
+        "set $iban=DE2",
+        "message m name=m $iban=DE2",
+        "message m name=m; complete-job k $iban=DE2",
+    ] {
+        let mut family = Family::of(&process, ASKS);
+        family.caller("person max; person ines leader=max; start by=ines $amount=100 $iban=DE1");
+        family.caller(change);
+        assert_eq!(family.state(), "a", "{change}");
+        family.caller("complete a user=max");
+    }
 }
 
 #[test]

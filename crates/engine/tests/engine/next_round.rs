@@ -124,6 +124,11 @@ fn to_overrule_whoever_rejected_after_a_timer_one_must_rank_with_them() {
     };
     says(&played("person max; person ann leader=max; person bob"), "b has refused");
     assert_eq!(played("person max; person ann leader=max; person bob leader=max"), "pay");
+    // Who has no leader need not be the head.
+    says(&played("person max"), "b has refused");
+    says(&played("person max; person ann; person bob leader=max"), "b has refused");
+    assert_eq!(played("person ann; person bob leader=ann"), "pay");
+    assert_eq!(played("person ann leader=ann; person bob"), "pay");
 }
 
 #[test]

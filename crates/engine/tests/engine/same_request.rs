@@ -131,9 +131,12 @@ fn whoever_a_deputy_stood_in_for_can_approve_the_same_request() {
     let process = "a\nuser a who=cfo +guarded=amount -> pay\nboundary t on=a duration=PT1H -> b
         user b who=dep +guarded=amount +onReject=initiator -> pay";
     let acts = format!(
-        "complete d user=ines; {HOUR}; complete b user=dep decision=reject; complete d user=ines; complete a user=cfo"
+        "complete d user=ines; {HOUR}; complete b user=dep decision=reject; complete d user=ines"
     );
-    assert_eq!(after(process, &acts), "pay");
+    let ranks = "person cfo; person dep leader=cfo";
+    assert_eq!(after(process, &format!("{acts}; {ranks}; complete a user=cfo")), "pay");
+    // Without the directory, the timer may as well have led to a superior.
+    assert!(after(process, &format!("{acts}; complete a user=cfo")).contains("b has refused"));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, FieldAccess, OnSelf};
 use expr::Value;
 
-use super::{Changed, changed, guards_source_of, names_none};
+use super::{Changed, changed, guards_source_of};
 use crate::account::words::is_approval;
 use crate::account::{Point, called, calls, can_approve, can_reach, weight};
 use crate::back::rules_of;
@@ -16,20 +16,12 @@ use crate::instance::{Change, Doer, Instance, Occasion, Transition, kept};
 use crate::key::LocalId;
 use crate::people;
 
-/// Which changes that no person has made are still part of her request.
-#[derive(Clone, Copy)]
-struct Own<'o> {
-    /// Tells the steps that come before her place. Their workers prepare the request.
-    is_early: &'o dyn Fn(ElementIndex) -> bool,
-    /// True if her node guards only `*`. That also covers working variables, such as a status. A number or list is none.
-    has_working_values: bool,
-}
+/// Tells the steps that come before her place. Their workers prepare her request.
+type IsEarly<'e> = &'e dyn Fn(ElementIndex) -> bool;
 
 /// True if others have changed what a node guards since she last agreed to it, here or in a caller.
 pub(crate) fn has_others(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> bool {
-    is_any_of_others(ctx, (branch, node), names_none(rules_of(ctx, node)), &|name| {
-        feeds_guard(ctx, node, name)
-    })
+    is_any_of_others(ctx, (branch, node), &|name| feeds_guard(ctx, node, name))
 }
 
 fn feeds_guard(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
@@ -39,17 +31,14 @@ fn feeds_guard(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
 fn is_any_of_others(
     ctx: &Ctx<'_>,
     (branch, node): (LocalId, ElementIndex),
-    has_working_values: bool,
     counts: &dyn Fn(&str) -> bool,
 ) -> bool {
     let in_caller = |caller: &Ctx<'_>, call| {
         let is_open = |it: &String| counts(it) && agreed_at(ctx, it) == 0;
         let counts = |name: &str| calls::handed(caller.model, call, name).iter().any(is_open);
-        is_any_of_others(caller, (Instance::ROOT_BRANCH, call), has_working_values, &counts)
+        is_any_of_others(caller, (Instance::ROOT_BRANCH, call), &counts)
     };
-    of_others(ctx, branch, Own { is_early: &before(ctx, node), has_working_values })
-        .iter()
-        .any(|it| counts(&it.name))
+    of_others(ctx, branch, &before(ctx, node)).iter().any(|it| counts(&it.name))
         || weight::at_call(ctx, in_caller) == Some(true)
 }
 
@@ -63,15 +52,14 @@ pub(super) fn outdated_by(
     if rules_of(ctx, node).on_self != OnSelf::Skip {
         return Vec::new();
     }
-    let own =
-        Own { is_early: &before(ctx, node), has_working_values: names_none(rules_of(ctx, node)) };
-    let mut found = of_others(ctx, branch, own);
+    let is_early: IsEarly<'_> = &before(ctx, node);
+    let mut found = of_others(ctx, branch, is_early);
     found.retain(|it| feeds_guard(ctx, node, &it.name));
     let since = changed(ctx.state(), branch, chosen_at, 0);
     let was_hers = |it: &Changed| {
         let then = since.iter().find(|then| then.name == it.name);
         then.is_some_and(|then| then.old().map(kept) == it.old().map(kept))
-            || !is_by_others(ctx, own, &it.name, agreed_at(ctx, &it.name), chosen_at)
+            || !is_by_others(ctx, is_early, &it.name, agreed_at(ctx, &it.name), chosen_at)
     };
     let is_outdated =
         !found.is_empty() && found.iter().all(was_hers) && people::would_skip(ctx, branch, node);
@@ -79,12 +67,12 @@ pub(super) fn outdated_by(
 }
 
 /// The variables that differ from what she last agreed to, and that others have changed since.
-fn of_others(ctx: &Ctx<'_>, branch: LocalId, own: Own<'_>) -> Vec<Changed> {
+fn of_others(ctx: &Ctx<'_>, branch: LocalId, is_early: IsEarly<'_>) -> Vec<Changed> {
     let state = ctx.state();
     let differing = |name: &Arc<str>| {
         let at = agreed_at(ctx, name);
         let found = changed(state, branch, at, at).into_iter().find(|it| it.name == *name);
-        found.filter(|_| is_by_others(ctx, own, name, at, u64::MAX))
+        found.filter(|_| is_by_others(ctx, is_early, name, at, u64::MAX))
     };
     let names = state.account().changes_since(0).flat_map(|it| &it.before).map(|it| &it.0);
     BTreeSet::from_iter(names).into_iter().filter_map(differing).collect()
@@ -102,13 +90,15 @@ fn agreed_at(ctx: &Ctx<'_>, name: &str) -> u64 {
 }
 
 /// True if others have changed a variable between two revisions, also in a call that has handed it back.
-fn is_by_others(ctx: &Ctx<'_>, own: Own<'_>, name: &str, after: u64, before: u64) -> bool {
+fn is_by_others(ctx: &Ctx<'_>, is_early: IsEarly<'_>, name: &str, after: u64, before: u64) -> bool {
     let state = ctx.state();
     let is_foreign = |at: u64, change: &Change, old: &Option<Value>| match &change.writer {
         Some(it) if !it.person.is_empty() => state.initiator() != Some(&it.person),
-        Some(call) if !change.is_by_person() => is_by_others_in_call(ctx, own, name, call.vote),
+        Some(call) if !change.is_by_person() => {
+            is_by_others_in_call(ctx, is_early, name, call.vote)
+        }
         _ if change.occasion == Occasion::Other && old.is_some() => {
-            is_from_outside(ctx, own, (name, old.as_ref()), at)
+            is_from_outside(ctx, is_early, name, at)
         }
         _ => change.is_by_person(),
     };
@@ -119,18 +109,14 @@ fn is_by_others(ctx: &Ctx<'_>, own: Own<'_>, name: &str, after: u64, before: u64
 }
 
 /// The same for the call that has ended at a revision, even if that is undone.
-fn is_by_others_in_call(ctx: &Ctx<'_>, own: Own<'_>, name: &str, ended_at: u64) -> bool {
+fn is_by_others_in_call(ctx: &Ctx<'_>, is_early: IsEarly<'_>, name: &str, ended_at: u64) -> bool {
     let mut calls = ctx.state().effects().records().iter().filter(|it| it.1.revision == ended_at);
     calls.any(|(&(call, _), record)| {
         let Doer::Call(_, children) = &record.work else { return false };
         let is_handed_back =
             |inner: &str| inner == name || calls::outer_name(ctx.model, call, inner) == Some(name);
         let in_call = |there: &Ctx<'_>| {
-            let changed = of_others(
-                there,
-                Instance::ROOT_BRANCH,
-                Own { is_early: &|_| (own.is_early)(call), ..own },
-            );
+            let changed = of_others(there, Instance::ROOT_BRANCH, &|_| is_early(call));
             changed
                 .iter()
                 .any(|it| there.model.made_of(&it.name).iter().any(|it| is_handed_back(it)))
@@ -140,25 +126,14 @@ fn is_by_others_in_call(ctx: &Ctx<'_>, own: Own<'_>, name: &str, ended_at: u64) 
 }
 
 /// True if a change came from an operator, a message, or a worker that does not prepare her request.
-fn is_from_outside(
-    ctx: &Ctx<'_>,
-    own: Own<'_>,
-    (name, old): (&str, Option<&Value>),
-    at: u64,
-) -> bool {
-    let value = ctx.state().variable(Instance::ROOT_BRANCH, name);
-    let is_figure =
-        [old, value].iter().any(|it| matches!(it, Some(Value::Number(_) | Value::List(_))));
-    if own.has_working_values && ctx.model.field(name).is_none() && !is_figure {
-        return false;
-    }
+fn is_from_outside(ctx: &Ctx<'_>, is_early: IsEarly<'_>, name: &str, at: u64) -> bool {
     let mut writes = ctx.state().account().given().get(name).into_iter().flatten();
     let Some(by) = writes.find(|it| it.at == at).and_then(|it| it.by) else {
         return at == ctx.state().changed_at(name);
     };
     let source = ctx.element(by.0);
     match ctx.state().effects().get(by).map(|it| &it.work) {
-        Some(Doer::Job(..)) => !(own.is_early)(by.0),
+        Some(Doer::Job(..)) => !is_early(by.0),
         _ => !matches!(source.kind, ElementKind::SubProcess { .. }) && !computed::gives(source),
     }
 }
