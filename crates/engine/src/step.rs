@@ -256,7 +256,7 @@ fn go_on(
     {
         account::waivers::of_move(ctx, before, &act.operator.user);
     }
-    account::calls::check_writes(ctx, before)?;
+    account::calls::check_writes(ctx, before, command)?;
     account::locals::check_writes(ctx, before)?;
     account::waivers::check_writes(ctx, before)?;
     let mut effects = Watch::new(before, command);

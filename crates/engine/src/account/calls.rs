@@ -21,7 +21,7 @@ use super::copies::would_outdate_as_item;
 use super::words::{EVERY, is_approval};
 use super::{Entry, Point, called, can_approve, handed_in, refusals, rests, waivers, way};
 use crate::back::{self, rules_of};
-use crate::command::{DefinitionRef, Variables};
+use crate::command::{Command, DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::compensation::has_own_handler;
@@ -37,6 +37,7 @@ pub(super) use as_if::holds_once_handed_back;
 pub(crate) use names::{gets_as_it_is, handed, is_shared};
 pub(super) use names::{outer_name, renamed};
 pub(super) use other_people::have_chosen_people;
+pub(super) use own_values::left_behind_by_callers;
 pub(crate) use own_values::{in_caller, inputs, outputs};
 pub(super) use recalculated::recalculated;
 use results::is_any_reached;
@@ -293,7 +294,9 @@ fn changed_since_start(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     if !state.account().has_changes() {
         return Vec::new();
     }
-    let since = state.account().waived_at(DebtKind::Value, OF_CALLERS).unwrap_or(0);
+    let waived = state.account().waived_at(DebtKind::Value, OF_CALLERS);
+    let since = waived.filter(|_| waivers::frees_of_callers(ctx, branch, DebtKind::Value));
+    let since = since.unwrap_or(0);
     let mut changed = rests::changed(state, branch, since, 0);
     if since > 0 {
         // A value that is the caller's again needs no waiver.
@@ -364,30 +367,15 @@ fn work_left_behind(ctx: &Ctx<'_>, change: &rests::Changed) -> Option<String> {
     found.flatten()
 }
 
-/// The variables whose copies here are not what a caller has approved beside the call since it opened.
-pub(super) fn left_behind_by_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
-    let state = ctx.state();
-    let is_waived = state.account().waived_at(DebtKind::Value, OF_CALLERS).is_some();
-    let Some(parent) = state.parent().filter(|_| !is_waived) else { return Vec::new() };
-    let found = called::inside(ctx, parent.instance, |caller| {
-        let call = caller.state().activity(parent.call)?;
-        let mut changed = rests::changed(caller.state(), call.branch, call.revision, 0);
-        let approved = (!changed.is_empty()).then(|| approved(caller, None, false))?;
-        changed.retain(|it| approved.contains(&*it.name));
-        let old = changed.iter().flat_map(|it| {
-            let names = handed(caller.model, call.element, &it.name).into_iter();
-            names.filter(|name| state.variable(branch, name).is_some_and(|own| it.was(own)))
-        });
-        Some(old.collect())
-    });
-    found.flatten().unwrap_or_default()
-}
-
-/// Refuses what a person has just changed against a caller, if work can still go out here, or has gone out and
-/// can't be undone.
-pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejection> {
-    let state = ctx.state();
-    if !ctx.is_by_person
+/// Refuses what a person or a move has just changed against a caller, if work can still go out here. For a person, also
+/// if it has gone out and can't be undone.
+pub(crate) fn check_writes(
+    ctx: &Ctx<'_>,
+    before: &Instance,
+    command: &Command,
+) -> Result<(), Rejection> {
+    let (state, moved) = (ctx.state(), waivers::sent_with_move(command));
+    if !(ctx.is_by_person || moved.is_some())
         || state.parent().is_none()
         || state.changed_since(before.revision()).next().is_none()
     {
@@ -401,17 +389,24 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
     changed.retain(|it| {
         state.changed_at(&it.name) > before.revision()
             && names.iter().any(|name| **name == *it.name)
+            && moved.is_none_or(|sent| sent.contains_key(&it.name))
     });
-    let mut from: Vec<Point> = super::tokens(state).into_iter().map(|it| it.1).collect();
+    let mut from: Vec<Point> = waivers::tokens_after_move(ctx).into_iter().map(|it| it.1).collect();
     // If a node here is asked again, the work behind it is ahead again.
     from.extend(rests::outdated(ctx, None).iter().map(|it| Point::In(it.element)));
-    let ahead = super::can_reach(ctx.model.definition(), from, None).into_iter();
-    let out = ahead
-        .map(|it| ctx.element(it.element()))
-        .find(|it| super::has_effect(it) && !matches!(it.kind, ElementKind::CallActivity(_)));
+    let mut ahead = super::can_reach(ctx.model.definition(), from, None).into_iter();
+    let out = ahead.find_map(|it| {
+        let source = ctx.element(it.element());
+        let goes_out = match source.kind {
+            ElementKind::CallActivity(_) => moved.is_some() && sends(ctx, it.element()),
+            _ => super::has_effect(source),
+        };
+        goes_out.then(|| source.id.clone())
+    });
     let refused = changed.iter().filter_map(|it| {
-        let (node, why) = match out {
-            Some(out) => (out.id.clone(), "a decision or a result in a calling process rests on it, and it would go out here; return to the approver to change it"),
+        let (node, why) = match out.clone() {
+            out if moved.is_some() => (out?, "a decision or a result in a calling process rests on it, and only that can ask again; reroute the caller with the new value, or correct it"),
+            Some(out) => (out, "a decision or a result in a calling process rests on it, and it would go out here; return to the approver to change it"),
             None => (work_left_behind(ctx, it)?, "a decision or a result in a calling process rests on it, and this work has gone out since, or is a call that has started; return to the approver to change it"),
         };
         Some((node, (it.name.to_string(), why)))

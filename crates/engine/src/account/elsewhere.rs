@@ -276,13 +276,8 @@ pub(super) fn of_callers(ctx: &Ctx<'_>, branch: LocalId) -> Option<Entry> {
     }
     let state = ctx.state();
     let spot = Spot { branch, index: state.branch(branch).path.len().checked_sub(1)? };
-    // A waiver does not hold for a payment to which the flow has come since.
-    let is_waived = |at: u64| {
-        let way = way::current(ctx.model.definition(), state, Some(branch));
-        way.into_iter().all(|it| it == spot || it.visit(state).gave < at)
-    };
-    let waived = state.account().waived_at(DebtKind::Decision, calls::OF_CALLERS);
-    let caller = waiting(ctx).filter(|_| !waived.is_some_and(is_waived))?;
+    let caller =
+        waiting(ctx).filter(|_| !waivers::frees_of_callers(ctx, branch, DebtKind::Decision))?;
     let reason =
         format!("a calling process has a refusal to settle, or a node to ask again ({caller})");
     let entry = Entry::new(DebtKind::Decision, state, spot, calls::OF_CALLERS);

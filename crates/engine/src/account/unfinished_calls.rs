@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::ElementIndex;
 use expr::Value;
 
-use super::{Entry, called, calls, choices, rests};
+use super::{Entry, called, calls, choices, rests, waivers};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
@@ -62,7 +62,7 @@ pub(super) fn approved_beside(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
     });
     let mut found = found.unwrap_or_default();
     found.retain(|it| {
-        state.account().waived_at(DebtKind::Value, calls::OF_CALLERS).is_none()
+        !waivers::frees_of_callers(ctx, branch, DebtKind::Value)
             && !calls::approved(ctx, None, false).contains(it)
             && !is_computed(ctx, it)
     });

@@ -11,14 +11,15 @@ use bpmn::ElementIndex;
 pub(crate) use self::steps::has_used_results;
 use self::values::is_behind;
 pub(crate) use self::values::{
-    check_writes, covers, is_at_stake, is_outdated, outdated, outdated_at, resting_on,
+    check_writes, covers, frees_of_callers, is_at_stake, is_outdated, outdated, outdated_at,
+    resting_on,
 };
 use super::way::is_decision;
 use super::{
-    Entry, Point, called, calls, can_approve, choices, paid_before, refusals, rests, still_to_come,
+    Entry, Point, called, can_approve, choices, paid_before, refusals, rests, still_to_come,
     tokens, way,
 };
-use crate::command::InstanceAction;
+use crate::command::{Command, InstanceAction, Variables};
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
 use crate::element::compensation::is_handler;
@@ -74,22 +75,44 @@ pub(crate) fn may_waive(action: &InstanceAction) -> bool {
     matches!(action, Reopen(_) | Reroute(_) | Correct(_) | Mend(..) | Migrate(_))
 }
 
-/// If the command was the move of an administrator, waives what it passes over. The token that
-/// moves has not entered its target yet.
-pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
-    let went = ctx.events().iter().find_map(|event| match event {
+/// The variables that come with a move, or with the mending of an incident.
+pub(super) fn sent_with_move(command: &Command) -> Option<&Variables> {
+    let Command::Govern(act) = command else { return None };
+    match &act.action {
+        InstanceAction::Reopen(it) => Some(&it.variables),
+        InstanceAction::Reroute(it) => Some(&it.variables),
+        InstanceAction::Correct(it) => Some(&it.variables),
+        InstanceAction::Mend(_, it) => Some(&it.variables),
+        _ => None,
+    }
+}
+
+fn move_of_step<'c>(ctx: &'c Ctx<'_>) -> Option<&'c WentBack> {
+    ctx.events().iter().find_map(|event| match event {
         Event::Back(BackEvent::WentBack(went)) if went.kind.is_of_administrator() => Some(went),
         _ => None,
-    });
-    let Some(went) = went.cloned() else { return without_move(ctx, before, by) };
-    ctx.resolve_incidents(|it| it.code.is_of_last_check() && it.activity.is_none());
-    let mut after = tokens(ctx.state());
-    after.retain(|it| !only_undoes(ctx.state(), it.0));
-    for (branch, at) in &mut after {
+    })
+}
+
+/// The tokens. One that an administrator has just moved is at its target.
+pub(super) fn tokens_after_move(ctx: &Ctx<'_>) -> Vec<(LocalId, Point)> {
+    let mut all = tokens(ctx.state());
+    let Some(went) = move_of_step(ctx) else { return all };
+    all.retain(|it| !only_undoes(ctx.state(), it.0));
+    for (branch, at) in &mut all {
         if ctx.state().branch(*branch).at == Place::Moving {
             *at = Point::In(went.to);
         }
     }
+    all
+}
+
+/// If the command was the move of an administrator, waives what it passes over. The token that
+/// moves has not entered its target yet.
+pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
+    let Some(went) = move_of_step(ctx).cloned() else { return without_move(ctx, before, by) };
+    ctx.resolve_incidents(|it| it.code.is_of_last_check() && it.activity.is_none());
+    let after = tokens_after_move(ctx);
     let mut lost = refusals::standing_since(ctx, None, ctx.state().account().unnamed_moves()[0]);
     lost.retain(|it| !it.may_be_read(ctx, &after));
     let mut debts: Vec<Waived> = lost.iter().map(|it| named(ctx, &it.entry)).collect();
@@ -101,7 +124,6 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     limits_passed_over(ctx, before, went.to, &ahead, &mut debts);
     added::approvers(ctx, before, &went);
     added::runs(ctx, before, &went, &ahead.after);
-    values_of_callers(ctx, before, went.to, &mut debts);
     for_new_values(ctx, before, &after, &mut debts);
     // Below its level, a move waives every refusal, as it did in release 0.1.0.
     let matters = !debts.is_empty() || ctx.state().account().may_have_refusal();
@@ -169,9 +191,6 @@ fn without_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
             format!("this is waived: {id} is not undone, so another payment needs a waiver too");
         ctx.warn(WAIVED, Some(refund.element), message);
         debts.push(refund);
-    }
-    if let Some((_, at)) = tokens(before).first() {
-        values_of_callers(ctx, before, at.element(), &mut debts);
     }
     if !debts.is_empty() && ctx.library.level() >= DebtsWaived::LEVEL {
         ctx.emit(DebtsWaived { by: by.to_owned(), debts, is_of_move: false, at: ctx.now });
@@ -373,24 +392,6 @@ fn steps_passed_over(ctx: &mut Ctx<'_>, ahead: &Ahead, debts: &mut Vec<Waived>) 
             ctx.warn(WAIVED, Some(step.element), message);
             debts.push(Waived { kind: DebtKind::Step, element: step.element, id: id.0.into() });
         }
-    }
-}
-
-/// A called instance can't ask the approvers of its callers again about what the move writes.
-fn values_of_callers(
-    ctx: &mut Ctx<'_>,
-    before: &Instance,
-    to: ElementIndex,
-    debts: &mut Vec<Waived>,
-) {
-    let mut names = calls::changed_against_callers(ctx, Instance::ROOT_BRANCH);
-    names.retain(|name| ctx.state().changed_at(name) > before.revision());
-    if !names.is_empty() {
-        let names = names.join(", ");
-        let message =
-            format!("this is waived: {names} has changed since a calling process approved it");
-        ctx.warn(WAIVED, Some(to), message);
-        debts.push(Waived { kind: DebtKind::Value, element: to, id: calls::OF_CALLERS });
     }
 }
 

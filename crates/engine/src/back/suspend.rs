@@ -1,8 +1,8 @@
 //! Suspend and resume: nothing in an instance moves for a while.
 //!
 //! Meanwhile [`crate::step`] refuses commands, with few exceptions. Timers and leases that become
-//! due keep their rows, so each is handled once after the resume. The instances that it has called get
-//! the same suspension, by which they know it from one of their own.
+//! due keep their rows, so each is handled once after the resume, but a deadline that approves starts anew. The
+//! instances that it has called get the same suspension, by which they know it from one of their own.
 
 use std::collections::BTreeMap;
 
@@ -14,6 +14,7 @@ use crate::event::{CallEvent, CallerOrder, Event, InstanceResumed, Parcel, Suspe
 use crate::instance::{ActivityState, Instance, Measure};
 use crate::key::Key;
 use crate::rejection::Rejection;
+use crate::time::deadline;
 
 /// An administrator suspends the instance. If it is suspended already, nothing changes.
 pub(crate) fn suspend(
@@ -45,8 +46,13 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, operator: &Operator) -> Result<(), Rejec
         let reason = format!("its caller is suspended; resume instance {}", caller.instance);
         return Err(Rejection::OperationNotPossible { operation: "resume", reason });
     }
-    ctx.emit(InstanceResumed { by: operator.user.clone(), at: ctx.now });
+    go_on(ctx, &operator.user);
     Ok(())
+}
+
+fn go_on(ctx: &mut Ctx<'_>, by: &str) {
+    ctx.emit(InstanceResumed { by: by.to_owned(), at: ctx.now });
+    deadline::restart_suspended(ctx);
 }
 
 /// The caller is suspended.
@@ -59,7 +65,7 @@ pub(crate) fn hold(ctx: &mut Ctx<'_>, suspension: &Suspension) {
 /// A suspension of the caller holds this instance no longer.
 pub(crate) fn release(ctx: &mut Ctx<'_>, suspension: &Suspension) {
     if ctx.state().suspension() == Some(suspension) {
-        ctx.emit(InstanceResumed { by: suspension.by.clone(), at: ctx.now });
+        go_on(ctx, &suspension.by);
     }
 }
 

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind, Who};
+use bpmn::{ElementIndex, ElementKind, OnSelf, Who};
 
+use super::Desk;
 use crate::account::beside;
 use crate::approval::is_approval;
 use crate::approval::vote::counting_part;
@@ -185,37 +186,42 @@ fn handled(state: &Instance, branch: LocalId, node: Option<ElementIndex>) -> Opt
 }
 
 /// Its people.
-pub(super) fn handlers(
-    state: &Instance,
-    branch: LocalId,
-    node: Option<ElementIndex>,
-) -> Vec<String> {
+pub(super) fn handlers(desk: &Desk<'_, '_>, node: Option<ElementIndex>) -> Vec<String> {
+    let Some(passed) = handled(desk.ctx.state(), desk.branch, node) else { return Vec::new() };
     let mut handlers = Vec::new();
-    for handler in handled(state, branch, node).iter().flat_map(|it| &it.done.handlers) {
-        if !handlers.contains(handler) {
-            handlers.push(handler.clone());
+    for handler in passed.done.handlers.iter().map(|it| meant_by(desk, passed, it)) {
+        if !handlers.contains(&handler) {
+            handlers.push(handler);
         }
     }
     handlers
 }
 
+/// A substitute who could not stand in at the later task leaves it to the person who was away.
+fn meant_by(desk: &Desk<'_, '_>, passed: Passed<'_>, handler: &str) -> String {
+    let (state, rules) = (desk.ctx.state(), rules_of(desk.ctx, desk.element));
+    let is_own_request = state.initiator() == Some(handler) && rules.on_self != OnSelf::Approve;
+    let absent = state.covered_by((passed.branch, passed.element()), handler);
+    absent.filter(|_| !rules.substitutable || is_own_request).unwrap_or(handler).to_owned()
+}
+
 /// Keeps those of them whose named place had the say, if one of these has decided. An assistant or an added approver
 /// could not pass that task alone, and so can't pass a later one in their place.
 pub(super) fn keep_deciders(
-    ctx: &Ctx<'_>,
-    (branch, node): (LocalId, Option<ElementIndex>),
+    desk: &Desk<'_, '_>,
+    node: Option<ElementIndex>,
     handlers: &mut Vec<String>,
 ) {
-    let Some(passed) = handled(ctx.state(), branch, node) else { return };
+    let Some(passed) = handled(desk.ctx.state(), desk.branch, node) else { return };
     let Some(vote) = passed.done.vote.as_deref().filter(|_| !passed.done.is_of_step()) else {
         return;
     };
-    let counts = counting_part(rules_of(ctx, passed.element()), vote);
+    let counts = counting_part(rules_of(desk.ctx, passed.element()), vote);
     let ids = vote.units.iter().filter(|it| it.part == counts).flat_map(|it| &it.items);
     let named = ids.filter_map(|id| vote.items.get(id)).filter(|it| it.added.is_none());
     let deciders = Vec::from_iter(named.filter_map(|it| match &it.state {
-        ItemState::Decided { by, .. } => Some(by),
+        ItemState::Decided { by, .. } => Some(meant_by(desk, passed, by)),
         _ => None,
     }));
-    handlers.retain(|it| deciders.is_empty() || deciders.contains(&it));
+    handlers.retain(|it| deciders.is_empty() || deciders.contains(it));
 }

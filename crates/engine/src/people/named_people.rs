@@ -114,7 +114,7 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
             && participant.part != ParticipantPart::Assist
             && rules.mode != Mode::All
         {
-            earlier_work::keep_deciders(desk.ctx, (desk.branch, node), &mut found.users);
+            earlier_work::keep_deciders(desk, node, &mut found.users);
         }
     }
     let initiator = desk.ctx.state().initiator().filter(|_| rules.on_self != OnSelf::Approve);
@@ -405,7 +405,7 @@ pub(super) fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Name
             users_or(Vec::from_iter(initiator), GapKind::Empty, "the instance has no initiator")
         }
         Who::Handler(node) => {
-            let handlers = earlier_work::handlers(desk.ctx.state(), desk.branch, *node);
+            let handlers = earlier_work::handlers(desk, *node);
             let is_waived =
                 node.is_some_and(|it| desk.ctx.state().account().is_passed_over_since(it, 0));
             let kind = if is_waived { GapKind::Lost } else { GapKind::Settled };

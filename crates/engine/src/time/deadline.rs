@@ -13,12 +13,12 @@ use crate::event::{
     AssignedHow, Automatic, IncidentCode, ItemChange, ItemChanged, Purpose, TimerArmed, TimerFired,
 };
 use crate::flow::region;
-use crate::instance::{ActivityState, WorkItem};
-use crate::key::LocalId;
+use crate::instance::{ActivityState, Measure, WorkItem};
+use crate::key::{LocalId, Millis};
 use crate::people::{self, Opening, Seat};
 use crate::time::schedule::Schedule;
 use crate::time::timer;
-use crate::{REJECT, approval, is_refusal};
+use crate::{REJECT, approval, back, is_refusal};
 
 /// Starts the deadlines of a task that has just opened. If one can't start, there is an incident,
 /// but people can still work on the task.
@@ -42,28 +42,66 @@ pub(crate) fn arm(
     }
 }
 
-/// Starts the deadlines that approve a task anew if a guarded value has changed since they began. Silence speaks only
-/// for what people have had the whole time to look at.
-pub(crate) fn restart_outdated(ctx: &mut Ctx<'_>, task: LocalId) {
-    let Some(open) = ctx.state().activity(task) else { return };
+/// A running deadline that would approve its task.
+struct Approving {
+    timer: LocalId,
+    task: LocalId,
+    branch: LocalId,
+    element: ElementIndex,
+    index: u32,
+    /// The revision at which it was started.
+    began: u64,
+    due: Millis,
+}
+
+fn approving(ctx: &Ctx<'_>, task: LocalId) -> Vec<Approving> {
+    let Some(open) = ctx.state().activity(task) else { return Vec::new() };
     let (branch, element, rules) = (open.branch, open.element, approval::rules_of(ctx.model, open));
-    for id in region::ids_of_watchers(ctx.state(), task) {
-        let watcher = &ctx.state().activities()[&id];
-        let ActivityState::Timer(timer) = &watcher.state else { continue };
-        let Purpose::Deadline(index) = timer.purpose else { continue };
-        let Some(deadline) = rules.deadlines.get(index as usize) else { continue };
-        let approves = match &deadline.action {
+    let found = region::ids_of_watchers(ctx.state(), task).into_iter().filter_map(|timer| {
+        let watcher = &ctx.state().activities()[&timer];
+        let ActivityState::Timer(state) = &watcher.state else { return None };
+        let Purpose::Deadline(index) = state.purpose else { return None };
+        let approves = match &rules.deadlines.get(index as usize)?.action {
             DeadlineAction::Line(word) => {
                 !is_refusal(word) && weight::of(ctx, element, word) < Weight::Asks
             }
             action => *action == DeadlineAction::Pass,
         };
-        if approves
-            && !rests::of_vote(ctx, branch, element, watcher.revision).is_empty()
-            && let Some(later) = due(ctx, branch, deadline).ok().filter(|it| it.due > timer.due)
-        {
-            region::cancel_activity(ctx, id);
-            arm_one(ctx, task, branch, element, Purpose::Deadline(index), Ok(later));
+        let (began, due) = (watcher.revision, state.due);
+        approves.then_some(Approving { timer, task, branch, element, index, began, due })
+    });
+    found.collect()
+}
+
+/// False for a date, which can't start anew.
+fn restart(ctx: &mut Ctx<'_>, it: &Approving) -> bool {
+    let deadline = &back::rules_of(ctx, it.element).deadlines[it.index as usize];
+    let Some(later) = due(ctx, it.branch, deadline).ok().filter(|anew| anew.due > it.due) else {
+        return false;
+    };
+    region::cancel_activity(ctx, it.timer);
+    arm_one(ctx, it.task, it.branch, it.element, Purpose::Deadline(it.index), Ok(later));
+    true
+}
+
+/// Starts the deadlines that approve a task anew if a guarded value has changed since they began. Silence speaks only
+/// for what people have had the whole time to look at.
+pub(crate) fn restart_outdated(ctx: &mut Ctx<'_>, task: LocalId) {
+    for it in approving(ctx, task) {
+        if !rests::of_vote(ctx, it.branch, it.element, it.began).is_empty() {
+            restart(ctx, &it);
+        }
+    }
+}
+
+/// The same for all tasks after a suspension, in which nobody could decide. A date that is over raises an incident.
+pub(crate) fn restart_suspended(ctx: &mut Ctx<'_>) {
+    let tasks = ctx.state().activities().having(Measure::Tasks);
+    for it in Vec::from_iter(tasks.flat_map(|task| approving(ctx, *task.0))) {
+        if !restart(ctx, &it) && it.due <= ctx.now {
+            region::cancel_activity(ctx, it.timer);
+            let why = format!("its deadline approves it, and {SUSPENDED}");
+            trouble(ctx, it.task, IncidentCode::NoParticipant, &why);
         }
     }
 }
@@ -149,6 +187,8 @@ pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
 }
 
 const UNANSWERED: &str = "somebody who has refused has not decided again";
+const SUSPENDED: &str =
+    "it has run out while nobody could decide, because the instance was suspended";
 
 /// Approves the task for everybody who has not decided, unless a person could not approve it now
 /// either. Rejects that were made still count. `began` is the revision at which the deadline was started.
@@ -185,6 +225,7 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, (index, began): (u32, u64), word: O
         && anew.is_none_or(|it| it <= ctx.now)
         && !rests::of_vote(ctx, branch, element, began).is_empty();
     let why = why.or(is_outdated.then_some("a guarded value has changed since it began"));
+    let why = why.or((passes && ctx.state().suspension().is_some()).then_some(SUSPENDED));
     let why = why.or(had_no_time).map(|why| {
         let mut people = refusers.unwrap_or_default();
         people.extend(lost_refusals::objectors_in(ctx, task));

@@ -99,6 +99,8 @@ mod absences;
 mod imported_files;
 mod ended_calls;
 mod late_calls;
+mod waivers_in_calls;
+mod could_not_decide;
 mod effects;
 mod certain;
 mod withdrawal;

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
-use super::{OF_CALLERS, approved, approved_for_call, approved_in_family, leads_to_payment};
-use crate::account::{called, pays, rests};
+use super::{approved, approved_for_call, approved_in_family, handed, leads_to_payment};
+use crate::account::{called, pays, rests, waivers};
 use crate::ctx::Ctx;
 use crate::data::node_form;
 use crate::event::DebtKind;
@@ -17,8 +17,14 @@ use crate::model;
 
 /// The variables that a branch sees with such a value, which nobody here has approved either.
 pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
+    let at = ctx.state().branch(branch).path.last();
+    differing_for(ctx, branch, at.is_some_and(|it| pays(ctx.element(it.element))))
+}
+
+/// The same for a payment or for other work, here or in what the branch has called.
+fn differing_for(ctx: &Ctx<'_>, branch: LocalId, is_paid: bool) -> Vec<String> {
     let state = ctx.state();
-    if state.account().waived_at(DebtKind::Value, OF_CALLERS).is_some() {
+    if waivers::frees_of_callers(ctx, branch, DebtKind::Value) {
         return Vec::new();
     }
     let found = in_caller(ctx, |caller, call| {
@@ -29,8 +35,9 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
         let at = state.branch(branch).path.last().map(|it| it.element);
         let mut names = of_form(ctx);
         // Other work may use the name for something else, such as the title of a mail.
-        if let Some(at) = at.filter(|it| pays(ctx.element(*it))) {
-            let around = ctx.model.around(at);
+        if let Some(at) = at.filter(|_| is_paid) {
+            // The instance that a call has started has looked at the mappings of that call.
+            let around = ctx.model.around(at).filter(|_| pays(ctx.element(at)));
             let own = around.flat_map(|it| &ctx.element(it).extras().inputs);
             let mappings = own.chain(inputs(caller, call.element));
             names.extend(mappings.filter_map(|it| it.target.first().cloned()));
@@ -41,7 +48,6 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
         if names.is_empty() {
             return Vec::new();
         }
-        let is_paid = at.is_some_and(|it| pays(ctx.element(it)));
         let kept = if is_paid { kept_in_calls(ctx, branch, caller, &names) } else { Vec::new() };
         let (there, here) =
             (approved_for_call(caller, call, false), approved(ctx, Some(branch), false));
@@ -58,7 +64,59 @@ pub(super) fn differing(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
         });
         names.into_iter().collect()
     });
-    found.unwrap_or_default()
+    let mut found: Vec<String> = found.unwrap_or_default();
+    if is_paid {
+        let above = handed_down(ctx, branch, |caller, call| differing_for(caller, call, true));
+        found.extend(
+            above.into_iter().filter(|it| !approved(ctx, Some(branch), false).contains(it)),
+        );
+    }
+    found
+}
+
+/// The variables whose copies here are not what a caller has approved beside its call since that opened. A call is
+/// not stopped for those of further callers, but its work is.
+pub(in crate::account) fn left_behind_by_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
+    let at = ctx.state().branch(branch).path.last().map(|it| &ctx.element(it.element).kind);
+    left_behind(ctx, branch, !matches!(at, Some(ElementKind::CallActivity(_))))
+}
+
+fn left_behind(ctx: &Ctx<'_>, branch: LocalId, is_by_any: bool) -> Vec<String> {
+    if waivers::frees_of_callers(ctx, branch, DebtKind::Value) {
+        return Vec::new();
+    }
+    let found = in_caller(ctx, |caller, call| {
+        let mut changed = rests::changed(caller.state(), call.branch, call.revision, 0);
+        let approved = (!changed.is_empty()).then(|| approved(caller, None, false))?;
+        changed.retain(|it| approved.contains(&*it.name));
+        let old = changed.iter().flat_map(|it| {
+            let names = handed(caller.model, call.element, &it.name).into_iter();
+            names.filter(|name| ctx.state().variable(branch, name).is_some_and(|own| it.was(own)))
+        });
+        Some(Vec::from_iter(old))
+    });
+    let mut found = found.flatten().unwrap_or_default();
+    if is_by_any {
+        found.extend(handed_down(ctx, branch, |caller, call| left_behind(caller, call, true)));
+    }
+    found
+}
+
+/// The unchanged copies of the variables that are found in the caller, at the branch of its call.
+fn handed_down(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    find: impl FnOnce(&Ctx<'_>, LocalId) -> Vec<String>,
+) -> Vec<String> {
+    let copies = |caller: &Ctx<'_>, call: &Activity| {
+        let copies = find(caller, call.branch).into_iter().flat_map(|name| {
+            let value = value_around(caller.state(), call.branch, &name);
+            let own = handed(caller.model, call.element, &name).into_iter();
+            own.filter(move |it| value.is_some() && ctx.state().variable(branch, it) == value)
+        });
+        Vec::from_iter(copies)
+    };
+    in_caller(ctx, copies).unwrap_or_default()
 }
 
 /// Those of some variables that a caller lacks, because an earlier call has approved another value and kept it. A call

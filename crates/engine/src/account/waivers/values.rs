@@ -9,7 +9,7 @@ use bpmn::{ElementIndex, ElementKind, FieldAccess, FlowIndex};
 use super::steps;
 use crate::account::rests::{self, Changed};
 use crate::account::{Entry, Point, called, calls, choices, derived, still_to_come, tokens, way};
-use crate::back::rules_of;
+use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{BackEvent, BackKind, DebtKind, Event};
@@ -31,6 +31,17 @@ pub(crate) fn covers(ctx: &Ctx<'_>, kind: DebtKind, id: u64) -> bool {
     waived.is_some_and(|at| {
         !rests::changed(ctx.state(), Instance::ROOT_BRANCH, at, 0).iter().any(matters)
     })
+}
+
+/// True if a debt towards the callers was waived. That does not hold for a payment to which the flow has come since.
+pub(crate) fn frees_of_callers(ctx: &Ctx<'_>, branch: LocalId, kind: DebtKind) -> bool {
+    let state = ctx.state();
+    let Some(at) = state.account().waived_at(kind, calls::OF_CALLERS) else { return false };
+    let path = &state.branch(branch).path;
+    let is_here = |it: Spot| it.branch == branch && it.index + 1 == path.len();
+    let way = || way::current(ctx.model.definition(), state, Some(branch));
+    path.last().is_none_or(|it| !calls::leads_to_payment(ctx, it.element))
+        || way().into_iter().all(|it| is_here(it) || it.visit(state).gave < at)
 }
 
 /// True if a node is not to come for tokens at these places.
