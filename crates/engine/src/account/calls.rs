@@ -37,8 +37,8 @@ pub(super) use as_if::holds_once_handed_back;
 pub(crate) use names::{gets_as_it_is, handed, is_shared};
 pub(super) use names::{outer_name, renamed};
 pub(super) use other_people::have_chosen_people;
-pub(super) use own_values::left_behind_by_callers;
 pub(crate) use own_values::{in_caller, inputs, outputs};
+pub(super) use own_values::{is_approved_by_caller, left_behind_by_callers};
 pub(super) use recalculated::recalculated;
 use results::is_any_reached;
 pub(crate) use results::{

@@ -16,7 +16,7 @@ pub(crate) use self::values::{
 };
 use super::way::is_decision;
 use super::{
-    Entry, Point, called, can_approve, choices, paid_before, refusals, rests, still_to_come,
+    Entry, Point, called, calls, can_approve, choices, paid_before, refusals, rests, still_to_come,
     tokens, way,
 };
 use crate::command::{Command, InstanceAction, Variables};
@@ -192,9 +192,29 @@ fn without_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
         ctx.warn(WAIVED, Some(refund.element), message);
         debts.push(refund);
     }
+    debts.extend(mended.and_then(|it| set_to_values_of_callers(ctx, before, it.0.element)));
     if !debts.is_empty() && ctx.library.level() >= DebtsWaived::LEVEL {
         ctx.emit(DebtsWaived { by: by.to_owned(), debts, is_of_move: false, at: ctx.now });
     }
+}
+
+/// An incident in a call may be mended with values that callers have approved, whatever the mappings had made of them.
+fn set_to_values_of_callers(
+    ctx: &mut Ctx<'_>,
+    before: &Instance,
+    element: ElementIndex,
+) -> Option<Waived> {
+    let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
+    let mut names = calls::changed_against_callers(ctx, root);
+    names.retain(|it| state.changed_at(it) > before.revision());
+    let is_approved = |it: &String| calls::is_approved_by_caller(ctx, state.variable(root, it));
+    if names.is_empty() || !names.iter().all(is_approved) {
+        return None;
+    }
+    let message =
+        format!("this is waived: {} is not what the call has handed in", names.join(", "));
+    ctx.warn(WAIVED, Some(element), message);
+    Some(Waived { kind: DebtKind::Value, element, id: calls::OF_CALLERS })
 }
 
 /// The elements that are still to come.

@@ -197,12 +197,14 @@ pub(super) fn handlers(desk: &Desk<'_, '_>, node: Option<ElementIndex>) -> Vec<S
     handlers
 }
 
-/// A substitute who could not stand in at the later task leaves it to the person who was away.
+/// A substitute who could not stand in at the later task leaves it to the person who was away, unless it is their request.
 fn meant_by(desk: &Desk<'_, '_>, passed: Passed<'_>, handler: &str) -> String {
     let (state, rules) = (desk.ctx.state(), rules_of(desk.ctx, desk.element));
     let is_own_request = state.initiator() == Some(handler) && rules.on_self != OnSelf::Approve;
     let absent = state.covered_by((passed.branch, passed.element()), handler);
-    absent.filter(|_| !rules.substitutable || is_own_request).unwrap_or(handler).to_owned()
+    let takes_over =
+        |it: &&str| (!rules.substitutable || is_own_request) && state.initiator() != Some(it);
+    absent.filter(takes_over).unwrap_or(handler).to_owned()
 }
 
 /// Keeps those of them whose named place had the say, if one of these has decided. An assistant or an added approver

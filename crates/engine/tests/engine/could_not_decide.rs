@@ -68,4 +68,8 @@ fn the_handler_of_a_task_is_the_absent_person_where_the_substitute_could_not_sta
         family.caller(&format!("complete b user={asked}"));
         assert_eq!(family.state(), "pay", "{rule}");
     }
+    let text = "start s -> a\nuser a who=ines -> b
+        user b who.handlerOf=a +substitutable=false +onSelf=skip -> pay";
+    let acts = format!("person sam; person ines away=sam:0:1000; {START}; complete a user=sam");
+    assert_eq!(after(text, &acts), "b");
 }

@@ -108,6 +108,16 @@ fn what_a_call_maps_is_not_paid_further_down_unless_it_is_approved_there() {
     family.child(&format!("mend #{} skip {ROOT}; complete-job out", stop(&family).0));
     assert_eq!(family.state(), "completed e");
 
+    let mut family = nested(&caller, &format!("start s -> out\n{PAYS}"));
+    family.caller("complete cfo user=cy");
+    family.child(&format!("mend #{} {ROOT} $amount=100; complete-job out", stop(&family).0));
+    assert_eq!(family.state(), "completed e");
+
+    let setting = caller.replace("=amount", "=*").replace("'amount'", "'channel'");
+    let mut family = nested(&setting, &format!("start s -> out\n{PAYS}"));
+    family.caller("complete cfo user=cy");
+    assert!(family.members[2].instance.incidents().is_empty());
+
     let guarded = format!("start s -> a\nuser a who=ann +guarded=amount -> out\n{PAYS}");
     let mut family = nested(&caller, &guarded);
     family.caller("complete cfo user=cy");

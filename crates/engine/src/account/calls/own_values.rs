@@ -6,7 +6,10 @@ use std::collections::BTreeSet;
 use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
-use super::{approved, approved_for_call, approved_in_family, handed, leads_to_payment};
+use super::{
+    approved, approved_for_call, approved_in_family, handed, is_any_caller, is_guarded_by_name,
+    leads_to_payment,
+};
 use crate::account::{called, pays, rests, waivers};
 use crate::ctx::Ctx;
 use crate::data::node_form;
@@ -55,6 +58,7 @@ fn differing_for(ctx: &Ctx<'_>, branch: LocalId, is_paid: bool) -> Vec<String> {
         names.retain(|name| {
             (there.contains(name) || kept.contains(name))
                 && !here.contains(name)
+                && (kept.contains(name) || !is_setting(caller, call, name))
                 && later.iter().all(|it| *it.name != **name)
         });
         // The mapping of a call or of the work itself may turn approved values into what that needs.
@@ -67,11 +71,33 @@ fn differing_for(ctx: &Ctx<'_>, branch: LocalId, is_paid: bool) -> Vec<String> {
     let mut found: Vec<String> = found.unwrap_or_default();
     if is_paid {
         let above = handed_down(ctx, branch, |caller, call| differing_for(caller, call, true));
-        found.extend(
-            above.into_iter().filter(|it| !approved(ctx, Some(branch), false).contains(it)),
-        );
+        let is_open = |it: &String| !has_approved(ctx, Some(branch), state.variable(branch, it));
+        found.extend(above.into_iter().filter(is_open));
     }
     found
+}
+
+/// True for a constant of a call whose name its caller does not know, such as the channel of a payment.
+fn is_setting(caller: &Ctx<'_>, call: &Activity, name: &str) -> bool {
+    let is_constant = |it: &Mapping| {
+        it.target == [name]
+            && caller.model.read_by_mappings(std::slice::from_ref(it)).next().is_none()
+    };
+    inputs(caller, call.element).any(is_constant)
+        && value_around(caller.state(), call.branch, name).is_none()
+        && caller.model.field(name).is_none()
+        && !is_guarded_by_name(caller, name)
+}
+
+/// True if a variable that is approved on the way to a branch, or anywhere, has a value.
+fn has_approved(ctx: &Ctx<'_>, to: Option<LocalId>, value: Option<&Value>) -> bool {
+    let has_it = |name: &String| ctx.state().variable(Instance::ROOT_BRANCH, name) == value;
+    value.is_some() && approved(ctx, to, false).iter().any(has_it)
+}
+
+/// True if any caller has approved a value.
+pub(in crate::account) fn is_approved_by_caller(ctx: &Ctx<'_>, value: Option<&Value>) -> bool {
+    is_any_caller(ctx, &|caller| has_approved(caller, None, value))
 }
 
 /// The variables whose copies here are not what a caller has approved beside its call since that opened. A call is
