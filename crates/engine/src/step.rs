@@ -268,6 +268,7 @@ fn go_on(
     }
     effects.finish(ctx)?;
     approval::ask_all_again(ctx);
+    crate::time::deadline::restart::for_new_turns(ctx);
     approval::end_writes(ctx);
     approval::acknowledge_by_deciding(ctx, command);
     call::tell_work(ctx);

@@ -49,7 +49,7 @@ pub(crate) fn ask_all_again(ctx: &mut Ctx<'_>) {
         if ask_again(ctx, task) {
             take_turns(ctx, task);
         }
-        deadline::restart_outdated(ctx, task);
+        deadline::restart::for_new_values(ctx, task);
     }
 }
 

@@ -52,7 +52,7 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, operator: &Operator) -> Result<(), Rejec
 
 fn go_on(ctx: &mut Ctx<'_>, by: &str) {
     ctx.emit(InstanceResumed { by: by.to_owned(), at: ctx.now });
-    deadline::restart_suspended(ctx);
+    deadline::restart::after_suspension(ctx);
 }
 
 /// The caller is suspended.

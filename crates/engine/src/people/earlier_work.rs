@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind, OnSelf, Who};
+use bpmn::{ElementIndex, ElementKind, OnSelf, Repeat, Who};
 
 use super::Desk;
-use crate::account::beside;
+use crate::account::{beside, current};
 use crate::approval::is_approval;
 use crate::approval::vote::counting_part;
 use crate::back::{Spot, rules_of, visits_left};
@@ -177,21 +177,37 @@ pub(super) fn passed(state: &Instance, branch: LocalId) -> Vec<Passed<'_>> {
     found
 }
 
-/// The nearest earlier task that people have handled, or the newest visit of a node.
-fn handled(state: &Instance, branch: LocalId, node: Option<ElementIndex>) -> Option<Passed<'_>> {
-    passed(state, branch).into_iter().find(|it| match node {
+/// The nearest earlier task that people have handled, or the newest visit of a node. Of a repeated one, all runs.
+fn handled<'s>(desk: &Desk<'s, '_>, node: Option<ElementIndex>) -> Vec<Passed<'s>> {
+    let (state, model) = (desk.ctx.state(), desk.ctx.model);
+    let mut all = passed(state, desk.branch);
+    let newest = all.iter().copied().find(|it| match node {
         Some(node) => it.element() == node,
         None => !it.done.handlers.is_empty(),
-    })
+    });
+    let Some(node) = newest.map(|it| it.element()) else { return Vec::new() };
+    let has_runs = |it| {
+        matches!(desk.ctx.element(it).extras().repeat, Some(Repeat::MultiInstance(_)))
+            && model.around(desk.element).all(|own| own != it)
+    };
+    if !model.around(node).any(has_runs) {
+        return Vec::from_iter(newest);
+    }
+    let way = current(model.definition(), state, Some(desk.branch));
+    let counts = |it: &Passed<'_>| way.iter().any(|spot| std::ptr::eq(spot.visit(state), it.visit));
+    all.retain(|it| it.element() == node && counts(it));
+    all.reverse();
+    all
 }
 
 /// Its people.
 pub(super) fn handlers(desk: &Desk<'_, '_>, node: Option<ElementIndex>) -> Vec<String> {
-    let Some(passed) = handled(desk.ctx.state(), desk.branch, node) else { return Vec::new() };
     let mut handlers = Vec::new();
-    for handler in passed.done.handlers.iter().map(|it| meant_by(desk, passed, it)) {
-        if !handlers.contains(&handler) {
-            handlers.push(handler);
+    for passed in handled(desk, node) {
+        for handler in passed.done.handlers.iter().map(|it| meant_by(desk, passed, it)) {
+            if !handlers.contains(&handler) {
+                handlers.push(handler);
+            }
         }
     }
     handlers
@@ -214,16 +230,24 @@ pub(super) fn keep_deciders(
     node: Option<ElementIndex>,
     handlers: &mut Vec<String>,
 ) {
-    let Some(passed) = handled(desk.ctx.state(), desk.branch, node) else { return };
-    let Some(vote) = passed.done.vote.as_deref().filter(|_| !passed.done.is_of_step()) else {
-        return;
+    let of_run = |passed: Passed<'_>| {
+        let named = deciders(desk.ctx, passed);
+        let all = if named.is_empty() { &passed.done.handlers } else { &named };
+        Vec::from_iter(all.iter().map(|it| meant_by(desk, passed, it)))
     };
-    let counts = counting_part(rules_of(desk.ctx, passed.element()), vote);
+    let deciders = Vec::from_iter(handled(desk, node).into_iter().flat_map(of_run));
+    handlers.retain(|it| deciders.contains(it));
+}
+
+fn deciders(ctx: &Ctx<'_>, passed: Passed<'_>) -> Vec<String> {
+    let Some(vote) = passed.done.vote.as_deref().filter(|_| !passed.done.is_of_step()) else {
+        return Vec::new();
+    };
+    let counts = counting_part(rules_of(ctx, passed.element()), vote);
     let ids = vote.units.iter().filter(|it| it.part == counts).flat_map(|it| &it.items);
     let named = ids.filter_map(|id| vote.items.get(id)).filter(|it| it.added.is_none());
-    let deciders = Vec::from_iter(named.filter_map(|it| match &it.state {
-        ItemState::Decided { by, .. } => Some(meant_by(desk, passed, by)),
+    Vec::from_iter(named.filter_map(|it| match &it.state {
+        ItemState::Decided { by, .. } => Some(by.clone()),
         _ => None,
-    }));
-    handlers.retain(|it| deciders.is_empty() || deciders.contains(it));
+    }))
 }

@@ -1,6 +1,8 @@
 //! Deadlines of tasks: timers that start when a task opens and end with it, and their effects. For
 //! business time, the calendar of the directory is used once, when a deadline starts.
 
+pub(crate) mod restart;
+
 use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
 use crate::account::weight::{self, Weight};
@@ -12,13 +14,12 @@ use crate::data::{clock, form};
 use crate::event::{
     AssignedHow, Automatic, IncidentCode, ItemChange, ItemChanged, Purpose, TimerArmed, TimerFired,
 };
-use crate::flow::region;
-use crate::instance::{ActivityState, Measure, WorkItem};
-use crate::key::{LocalId, Millis};
+use crate::instance::WorkItem;
+use crate::key::LocalId;
 use crate::people::{self, Opening, Seat};
-use crate::time::schedule::Schedule;
+use crate::time::schedule::{Schedule, is_duration};
 use crate::time::timer;
-use crate::{REJECT, approval, back, is_refusal};
+use crate::{REJECT, approval, is_refusal};
 
 /// Starts the deadlines of a task that has just opened. If one can't start, there is an incident,
 /// but people can still work on the task.
@@ -39,70 +40,6 @@ pub(crate) fn arm(
     });
     for (purpose, due) in deadlines.chain(timeouts).collect::<Vec<_>>() {
         arm_one(ctx, task, branch, element, purpose, due);
-    }
-}
-
-/// A running deadline that would approve its task.
-struct Approving {
-    timer: LocalId,
-    task: LocalId,
-    branch: LocalId,
-    element: ElementIndex,
-    index: u32,
-    /// The revision at which it was started.
-    began: u64,
-    due: Millis,
-}
-
-fn approving(ctx: &Ctx<'_>, task: LocalId) -> Vec<Approving> {
-    let Some(open) = ctx.state().activity(task) else { return Vec::new() };
-    let (branch, element, rules) = (open.branch, open.element, approval::rules_of(ctx.model, open));
-    let found = region::ids_of_watchers(ctx.state(), task).into_iter().filter_map(|timer| {
-        let watcher = &ctx.state().activities()[&timer];
-        let ActivityState::Timer(state) = &watcher.state else { return None };
-        let Purpose::Deadline(index) = state.purpose else { return None };
-        let approves = match &rules.deadlines.get(index as usize)?.action {
-            DeadlineAction::Line(word) => {
-                !is_refusal(word) && weight::of(ctx, element, word) < Weight::Asks
-            }
-            action => *action == DeadlineAction::Pass,
-        };
-        let (began, due) = (watcher.revision, state.due);
-        approves.then_some(Approving { timer, task, branch, element, index, began, due })
-    });
-    found.collect()
-}
-
-/// False for a date, which can't start anew.
-fn restart(ctx: &mut Ctx<'_>, it: &Approving) -> bool {
-    let deadline = &back::rules_of(ctx, it.element).deadlines[it.index as usize];
-    let Some(later) = due(ctx, it.branch, deadline).ok().filter(|anew| anew.due > it.due) else {
-        return false;
-    };
-    region::cancel_activity(ctx, it.timer);
-    arm_one(ctx, it.task, it.branch, it.element, Purpose::Deadline(it.index), Ok(later));
-    true
-}
-
-/// Starts the deadlines that approve a task anew if a guarded value has changed since they began. Silence speaks only
-/// for what people have had the whole time to look at.
-pub(crate) fn restart_outdated(ctx: &mut Ctx<'_>, task: LocalId) {
-    for it in approving(ctx, task) {
-        if !rests::of_vote(ctx, it.branch, it.element, it.began).is_empty() {
-            restart(ctx, &it);
-        }
-    }
-}
-
-/// The same for all tasks after a suspension, in which nobody could decide. A date that is over raises an incident.
-pub(crate) fn restart_suspended(ctx: &mut Ctx<'_>) {
-    let tasks = ctx.state().activities().having(Measure::Tasks);
-    for it in Vec::from_iter(tasks.flat_map(|task| approving(ctx, *task.0))) {
-        if !restart(ctx, &it) && it.due <= ctx.now {
-            region::cancel_activity(ctx, it.timer);
-            let why = format!("its deadline approves it, and {SUSPENDED}");
-            trouble(ctx, it.task, IncidentCode::NoParticipant, &why);
-        }
     }
 }
 
@@ -200,11 +137,11 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, (index, began): (u32, u64), word: O
     }
     let (branch, element) = (activity.branch, activity.element);
     let rules = approval::rules_of(ctx.model, activity);
-    let anew = due(ctx, branch, &rules.deadlines[index as usize]).ok().map(|it| it.due);
-    let was_over = anew.is_some_and(|it| it < activity.opened_at);
+    let deadline = &rules.deadlines[index as usize];
+    let anew = due(ctx, branch, deadline).ok().map(|it| it.due);
+    let was_over = anew.is_some_and(|it| it <= activity.opened_at)
+        && clock::time(ctx, branch, &deadline.after).is_ok_and(|it| !is_duration(&it));
     let speaks_for = if word.is_some() { WorkItem::is_pending } else { WorkItem::is_open };
-    let had_no_time =
-        (activity.visit > 1 && was_over).then_some("it was over before the task was opened again");
     let objection = || {
         word.is_none_or(crate::is_yes)
             .then(|| crate::account::rules::objection_to_pass(ctx, task))?
@@ -226,7 +163,8 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, (index, began): (u32, u64), word: O
         && !rests::of_vote(ctx, branch, element, began).is_empty();
     let why = why.or(is_outdated.then_some("a guarded value has changed since it began"));
     let why = why.or((passes && ctx.state().suspension().is_some()).then_some(SUSPENDED));
-    let why = why.or(had_no_time).map(|why| {
+    let had_no_time = was_over && (passes || activity.visit > 1);
+    let why = why.or(had_no_time.then_some("it was over before the task was opened")).map(|why| {
         let mut people = refusers.unwrap_or_default();
         people.extend(lost_refusals::objectors_in(ctx, task));
         match why == UNANSWERED && !people.is_empty() {
@@ -243,7 +181,7 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, (index, began): (u32, u64), word: O
             return;
         }
         // Those who come next have as much time. A date leaves them none.
-        let next = due(ctx, branch, &rules.deadlines[index as usize]);
+        let next = due(ctx, branch, deadline);
         if next.as_ref().is_ok_and(|it| it.due <= ctx.now) {
             let why =
                 "its deadline approves it, and was over before the turn of those who come next";

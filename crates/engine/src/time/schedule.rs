@@ -181,7 +181,7 @@ fn duration_in(zone: TimeZone, text: &str, now: Millis) -> Result<Schedule, Stri
     Ok(Schedule::once(due, iso::has_days(span).then_some(&zone)))
 }
 
-fn is_duration(text: &str) -> bool {
+pub(super) fn is_duration(text: &str) -> bool {
     text.trim_start().starts_with('P')
 }
 

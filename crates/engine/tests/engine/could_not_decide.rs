@@ -1,4 +1,4 @@
-//! Nobody is approved for while a suspension locks them out, or by a substitute whom their task does not allow.
+//! No deadline approves for those who could not decide, and `handlerOf` names all who have the say.
 
 use crate::between_rounds::{CALL, HOUR, START, after, family};
 use crate::derived_values::IDLE;
@@ -49,6 +49,68 @@ fn one_that_runs_out_in_a_suspension_leaves_the_task_to_its_people() {
         says(&incidents(&family), "the instance was suspended");
         family.caller("complete a user=ann");
         assert_eq!((family.state(), incidents(&family)), ("pay".to_owned(), String::new()));
+    }
+}
+
+#[test]
+fn whoever_gets_their_turn_late_has_the_whole_time() {
+    let late = "wait 3599000";
+    for (people, act) in [
+        ("ann,bob +mode=all +order=sequential", format!("{late}; complete a user=ann")),
+        ("ann", format!("add a user=ann who=law at=before; {late}; complete a user=law")),
+        ("ann", format!("{late}; add a user=ann who=law at=after; complete a user=ann")),
+        ("ann", format!("{late}; transfer a user=ann to=bob")),
+        ("ann", format!("{late}; reassign a user=root groups=admin reason=x to=bob")),
+        ("ann", format!("{late}; handover user=root groups=admin reason=x from=ann to=bob")),
+        ("ann,bob +mode=all", format!("complete a user=ann; {late}; retract a user=ann")),
+    ] {
+        let text = format!("start s -> a\nuser a who={people} deadline=PT1H/pass -> pay");
+        assert_eq!(after(&text, &format!("{START}; {act}; {late}")), "a", "{act}");
+        assert_eq!(after(&text, &format!("{START}; {act}; {HOUR}")), "pay", "{act}");
+    }
+    let helped = format!("{START}; {late}; delegate a user=ann to=sam; give-back a user=sam");
+    let text = format!("{} -> pay", task("PT1H/pass"));
+    assert_eq!(after(&text, &format!("{helped}; wait 1000")), "pay");
+}
+
+#[test]
+fn an_escalation_leaves_the_time_that_the_file_has_planned_unless_there_is_none() {
+    let text = format!("{} deadline=PT2H/pass -> pay", task("PT1H/escalate"));
+    let start = format!("person max; person ann leader=max; {START}");
+    assert_eq!(after(&text, &format!("{start}; {HOUR}; {HOUR}")), "pay");
+    assert_eq!(after(&text, &format!("{start}; wait 7200000")), "a");
+    assert_eq!(after(&text, &format!("{start}; wait 7200000; wait 7200000")), "pay");
+}
+
+#[test]
+fn a_date_that_is_over_when_the_task_first_opens_approves_nothing() {
+    let played = |deadline: &str, wait: &str| {
+        let text = format!(
+            "start s -> c\nuser c who=cy -> a\nuser a who=ann deadline={deadline}/pass -> pay"
+        );
+        family(&text, IDLE, &format!("{START}; wait {wait}; complete c user=cy; {HOUR}"))
+    };
+    for wait in ["1800000", "7200000"] {
+        says(&incidents(&played("2026-01-31T10:30:00Z", wait)), "over before the task was opened");
+    }
+    assert_eq!(played("2026-01-31T10:30:00Z", "1000").state(), "pay");
+    assert_eq!(played("PT0S", "1000").state(), "pay");
+}
+
+#[test]
+fn the_handlers_of_a_repeated_task_are_those_of_all_its_runs() {
+    for (order, first) in [("true", "a"), ("false", "#7")] {
+        let text = format!(
+            "start s -> a\n<userTask id='a'><extensionElements><zeebe:assignmentDefinition assignee='=it'/></extensionElements>\
+            <multiInstanceLoopCharacteristics isSequential='{order}'><extensionElements>\
+            <zeebe:loopCharacteristics inputCollection='=all' inputElement='it'/></extensionElements>\
+            </multiInstanceLoopCharacteristics></userTask>\nflow a -> b\nuser b who.handlerOf=a +mode=all -> pay"
+        );
+        let acts = format!(
+            "{START} $all=[\"ann\",\"bob\"]; complete {first} user=ann; complete a user=bob; complete b user=bob"
+        );
+        assert_eq!(after(&text, &acts), "b");
+        assert_eq!(after(&text, &format!("{acts}; complete b user=ann")), "pay");
     }
 }
 

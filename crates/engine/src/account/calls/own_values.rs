@@ -91,7 +91,7 @@ fn is_setting(caller: &Ctx<'_>, call: &Activity, name: &str) -> bool {
 
 /// True if a variable that is approved on the way to a branch, or anywhere, has a value.
 fn has_approved(ctx: &Ctx<'_>, to: Option<LocalId>, value: Option<&Value>) -> bool {
-    let has_it = |name: &String| ctx.state().variable(Instance::ROOT_BRANCH, name) == value;
+    let has_it = |name: &String| ctx.state().variable_in(Instance::ROOT_REGION, name) == value;
     value.is_some() && approved(ctx, to, false).iter().any(has_it)
 }
 
