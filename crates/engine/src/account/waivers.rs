@@ -207,7 +207,7 @@ fn set_to_values_of_callers(
     let (state, root) = (ctx.state(), Instance::ROOT_BRANCH);
     let mut names = calls::changed_against_callers(ctx, root);
     names.retain(|it| state.changed_at(it) > before.revision());
-    let is_approved = |it: &String| calls::is_approved_by_caller(ctx, state.variable(root, it));
+    let is_approved = |it: &String| calls::is_approved_by_caller(ctx, it, state.variable(root, it));
     if names.is_empty() || !names.iter().all(is_approved) {
         return None;
     }

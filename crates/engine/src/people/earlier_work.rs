@@ -197,7 +197,8 @@ fn handled<'s>(desk: &Desk<'s, '_>, node: Option<ElementIndex>) -> Vec<Passed<'s
     let counts = |it: &Passed<'_>| way.iter().any(|spot| std::ptr::eq(spot.visit(state), it.visit));
     all.retain(|it| it.element() == node && counts(it));
     all.reverse();
-    all
+    // The newest round may have had no run.
+    if all.is_empty() { Vec::from_iter(newest) } else { all }
 }
 
 /// Its people.

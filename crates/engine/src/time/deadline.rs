@@ -14,8 +14,8 @@ use crate::data::{clock, form};
 use crate::event::{
     AssignedHow, Automatic, IncidentCode, ItemChange, ItemChanged, Purpose, TimerArmed, TimerFired,
 };
-use crate::instance::WorkItem;
-use crate::key::LocalId;
+use crate::instance::{ActivityState, WorkItem};
+use crate::key::{LocalId, Millis};
 use crate::people::{self, Opening, Seat};
 use crate::time::schedule::{Schedule, is_duration};
 use crate::time::timer;
@@ -92,7 +92,9 @@ fn due(
 /// A deadline has passed. The caller has checked that its timer is open and due.
 pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
     let Some(activity) = ctx.state().activity(timer) else { return };
-    let (element, host, began) = (activity.element, activity.state.host(), activity.revision);
+    let ActivityState::Timer(state) = &activity.state else { return };
+    let (element, host) = (activity.element, activity.state.host());
+    let fired = (index, activity.revision, state.due);
     ctx.emit(TimerFired { timer, at: ctx.now });
     let Some(task) = host.filter(|host| ctx.state().task(*host).is_some()) else { return };
     let ElementKind::UserTask(source) = &ctx.element(element).kind else { return };
@@ -106,10 +108,10 @@ pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
     };
     match &deadline.action {
         DeadlineAction::Remind => remind(ctx, task),
-        DeadlineAction::Pass => approve(ctx, task, (index, began), None),
+        DeadlineAction::Pass => approve(ctx, task, fired, None),
         DeadlineAction::Reject => ended(ctx, REJECT),
         DeadlineAction::Line(word) if approval::is_approval(Some(word)) => {
-            approve(ctx, task, (index, began), Some(word));
+            approve(ctx, task, fired, Some(word));
         }
         DeadlineAction::Line(word) => ended(ctx, word),
         DeadlineAction::Escalate => escalate(ctx, task),
@@ -129,7 +131,12 @@ const SUSPENDED: &str =
 
 /// Approves the task for everybody who has not decided, unless a person could not approve it now
 /// either. Rejects that were made still count. `began` is the revision at which the deadline was started.
-fn approve(ctx: &mut Ctx<'_>, task: LocalId, (index, began): (u32, u64), word: Option<&str>) {
+fn approve(
+    ctx: &mut Ctx<'_>,
+    task: LocalId,
+    (index, began, was_due): (u32, u64, Millis),
+    word: Option<&str>,
+) {
     let activity = ctx.state().activity(task).expect("the task is open");
     if form::lacks_fields(ctx, activity.branch, activity.element) {
         let why = "its deadline approves it, and a required field is empty";
@@ -139,8 +146,8 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, (index, began): (u32, u64), word: O
     let rules = approval::rules_of(ctx.model, activity);
     let deadline = &rules.deadlines[index as usize];
     let anew = due(ctx, branch, deadline).ok().map(|it| it.due);
-    let was_over = anew.is_some_and(|it| it <= activity.opened_at)
-        && clock::time(ctx, branch, &deadline.after).is_ok_and(|it| !is_duration(&it));
+    let is_date = || clock::time(ctx, branch, &deadline.after).is_ok_and(|it| !is_duration(&it));
+    let was_over = was_due < activity.opened_at || (was_due == activity.opened_at && is_date());
     let speaks_for = if word.is_some() { WorkItem::is_pending } else { WorkItem::is_open };
     let objection = || {
         word.is_none_or(crate::is_yes)

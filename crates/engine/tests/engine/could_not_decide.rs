@@ -1,6 +1,6 @@
 //! No deadline approves for those who could not decide, and `handlerOf` names all who have the say.
 
-use crate::between_rounds::{CALL, HOUR, START, after, family};
+use crate::between_rounds::{CALL, HOUR, START, after, back_to, family};
 use crate::derived_values::IDLE;
 use crate::one_account::Family;
 use crate::owed_people::says;
@@ -98,19 +98,33 @@ fn a_date_that_is_over_when_the_task_first_opens_approves_nothing() {
 }
 
 #[test]
+fn a_deadline_whose_variable_is_gone_approves_for_nobody_who_had_no_time() {
+    let text = format!("{} -> pay", task("=time/pass"));
+    for (time, act) in [("PT1H", "transfer a user=ann to=bob"), ("2026-01-01T00:00:00Z", "wait 0")]
+    {
+        let acts = format!("{START} $time=\"{time}\"; set $time=null; {act}; {HOUR}");
+        let family = family(&text, IDLE, &acts);
+        assert!(family.state() == "a" && !incidents(&family).is_empty(), "{time}");
+    }
+}
+
+#[test]
 fn the_handlers_of_a_repeated_task_are_those_of_all_its_runs() {
     for (order, first) in [("true", "a"), ("false", "#7")] {
         let text = format!(
             "start s -> a\n<userTask id='a'><extensionElements><zeebe:assignmentDefinition assignee='=it'/></extensionElements>\
             <multiInstanceLoopCharacteristics isSequential='{order}'><extensionElements>\
             <zeebe:loopCharacteristics inputCollection='=all' inputElement='it'/></extensionElements>\
-            </multiInstanceLoopCharacteristics></userTask>\nflow a -> b\nuser b who.handlerOf=a +mode=all -> pay"
+            </multiInstanceLoopCharacteristics></userTask>\nflow a -> b\nuser b who.handlerOf=a +mode=all +onEmpty=pass -> x\n{}",
+            back_to("a")
         );
         let acts = format!(
             "{START} $all=[\"ann\",\"bob\"]; complete {first} user=ann; complete a user=bob; complete b user=bob"
         );
         assert_eq!(after(&text, &acts), "b");
         assert_eq!(after(&text, &format!("{acts}; complete b user=ann")), "pay");
+        let no_runs = "complete b user=ann decision=reject; complete fix user=ines $all=[]";
+        assert_eq!(after(&text, &format!("{acts}; {no_runs}")), "b");
     }
 }
 

@@ -18,8 +18,8 @@ const MAPS: &str =
 const NOT_APPROVED: &str = "amount is not what a calling process has approved";
 
 fn approved(called: &str) -> Family {
-    let text = format!("{CFO}\n{CALL}\nflow k -> pay");
-    family(&text, called, &format!("{START}; complete cfo user=cy"))
+    let text = format!("{CFO}\n{CALL}\nflow k -> pay").replace("=amount", "=amount,budget");
+    family(&text, called, &format!("{START} $budget=500; complete cfo user=cy"))
 }
 
 fn stop(family: &Family) -> (u32, &str) {

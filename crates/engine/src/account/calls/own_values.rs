@@ -7,8 +7,7 @@ use bpmn::{Element, ElementIndex, ElementKind, Mapping, Repeat};
 use expr::Value;
 
 use super::{
-    approved, approved_for_call, approved_in_family, handed, is_any_caller, is_guarded_by_name,
-    leads_to_payment,
+    approved, approved_for_call, approved_in_family, handed, is_guarded_by_name, leads_to_payment,
 };
 use crate::account::{called, pays, rests, waivers};
 use crate::ctx::Ctx;
@@ -58,7 +57,9 @@ fn differing_for(ctx: &Ctx<'_>, branch: LocalId, is_paid: bool) -> Vec<String> {
         names.retain(|name| {
             (there.contains(name) || kept.contains(name))
                 && !here.contains(name)
-                && (kept.contains(name) || !is_setting(caller, call, name))
+                && (kept.contains(name)
+                    || at.is_some_and(|it| is_local_around(ctx, it, name))
+                    || !is_setting(caller, call, name))
                 && later.iter().all(|it| *it.name != **name)
         });
         // The mapping of a call or of the work itself may turn approved values into what that needs.
@@ -71,33 +72,47 @@ fn differing_for(ctx: &Ctx<'_>, branch: LocalId, is_paid: bool) -> Vec<String> {
     let mut found: Vec<String> = found.unwrap_or_default();
     if is_paid {
         let above = handed_down(ctx, branch, |caller, call| differing_for(caller, call, true));
-        let is_open = |it: &String| !has_approved(ctx, Some(branch), state.variable(branch, it));
-        found.extend(above.into_iter().filter(is_open));
+        found.extend(above.into_iter().filter(|it| !has_approved_copy(ctx, branch, it)));
     }
     found
 }
 
 /// True for a constant of a call whose name its caller does not know, such as the channel of a payment.
 fn is_setting(caller: &Ctx<'_>, call: &Activity, name: &str) -> bool {
-    let is_constant = |it: &Mapping| {
-        it.target == [name]
-            && caller.model.read_by_mappings(std::slice::from_ref(it)).next().is_none()
-    };
-    inputs(caller, call.element).any(is_constant)
+    let own =
+        inputs(caller, call.element).filter(|it| it.target.first().is_some_and(|it| it == name));
+    let own = Vec::from_iter(own.cloned());
+    !own.is_empty()
+        && caller.model.read_by_mappings(&own).next().is_none()
         && value_around(caller.state(), call.branch, name).is_none()
         && caller.model.field(name).is_none()
         && !is_guarded_by_name(caller, name)
 }
 
-/// True if a variable that is approved on the way to a branch, or anywhere, has a value.
-fn has_approved(ctx: &Ctx<'_>, to: Option<LocalId>, value: Option<&Value>) -> bool {
-    let has_it = |name: &String| ctx.state().variable_in(Instance::ROOT_REGION, name) == value;
-    value.is_some() && approved(ctx, to, false).iter().any(has_it)
+/// True if a variable that is approved on the way to a branch has the value of another.
+fn has_approved_copy(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
+    let has_it =
+        |it: &String| ctx.state().variable(branch, it) == ctx.state().variable(branch, name);
+    approved(ctx, Some(branch), false).iter().any(has_it)
 }
 
-/// True if any caller has approved a value.
-pub(in crate::account) fn is_approved_by_caller(ctx: &Ctx<'_>, value: Option<&Value>) -> bool {
-    is_any_caller(ctx, &|caller| has_approved(caller, None, value))
+/// True if any caller has approved a value for a variable, or for what it hands in as that.
+pub(in crate::account) fn is_approved_by_caller(
+    ctx: &Ctx<'_>,
+    name: &str,
+    value: Option<&Value>,
+) -> bool {
+    let read = |caller: &Ctx<'_>, call: &Activity| {
+        let (state, approved) = (caller.state(), approved(caller, None, false));
+        let is_source = |it: &str| {
+            it == name || handed(caller.model, call.element, it).iter().any(|it| it == name)
+        };
+        state.variables_seen(call.branch).into_keys().filter(|it| is_source(it)).any(|it| {
+            (approved.contains(&*it) && value_around(state, call.branch, &it) == value)
+                || is_approved_by_caller(caller, &it, value)
+        })
+    };
+    in_caller(ctx, read) == Some(true)
 }
 
 /// The variables whose copies here are not what a caller has approved beside its call since that opened. A call is

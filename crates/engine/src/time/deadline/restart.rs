@@ -47,14 +47,15 @@ fn approving(ctx: &Ctx<'_>, task: LocalId) -> Vec<Approving> {
     found.collect()
 }
 
-/// False for a date, which can't start anew.
+/// False for a date, which can't start anew. If its time can't be computed any more, there is an incident.
 fn restart(ctx: &mut Ctx<'_>, it: &Approving) -> bool {
     let deadline = &rules_of(ctx, it.element).deadlines[it.index as usize];
-    let Some(later) = due(ctx, it.branch, deadline).ok().filter(|anew| anew.due > it.due) else {
+    let anew = due(ctx, it.branch, deadline);
+    if anew.as_ref().is_ok_and(|anew| anew.due <= it.due) {
         return false;
-    };
+    }
     region::cancel_activity(ctx, it.timer);
-    arm_one(ctx, it.task, it.branch, it.element, Purpose::Deadline(it.index), Ok(later));
+    arm_one(ctx, it.task, it.branch, it.element, Purpose::Deadline(it.index), anew);
     true
 }
 
