@@ -8,10 +8,11 @@ use crate::key::{LocalId, Millis};
 
 /// All that can change within a step and alter the answer: the revision, the branch, and the two clocks.
 type Question = (u64, Option<LocalId>, [Millis; 2]);
+type Answered = (Question, Vec<Entry>);
 
 /// The last questions with their answers: one about the whole instance, and one about a branch.
 #[derive(Default)]
-pub(crate) struct LastFound([RefCell<Option<(Question, Vec<Entry>)>>; 2]);
+pub(crate) struct LastFound([RefCell<Option<Answered>>; 2]);
 
 pub(super) fn or_find(
     ctx: &Ctx<'_>,
