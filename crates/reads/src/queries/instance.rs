@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use actors::request::{Arrears, Failure};
+use actors::request::Failure;
 use engine::{Instance, Key, Model, Standing, Variables};
 use proto::v1;
 use serde::{Deserialize, Serialize};
