@@ -267,7 +267,9 @@ pub fn owed(model: &Model, library: &dyn Library, instance: &Instance) -> Vec<De
         let mut missing = last_check::missing(ctx, None);
         // Some debts show only at the payment or the end that they have stopped.
         let stops = instance.incidents().values().filter(|it| it.code == IncidentCode::NotEarned);
-        for debt in stops.take(crate::CURRENT_MAX).flat_map(|it| last_check::missing_for(ctx, it)) {
+        let stopped =
+            stops.take(crate::CURRENT_MAX).flat_map(|it| last_check::missing_for(ctx, it));
+        for debt in stopped.chain(interrupted::cut_steps::owed_ahead(ctx)) {
             if missing.iter().all(|it| (it.kind, it.element) != (debt.kind, debt.element)) {
                 missing.push(debt);
             }

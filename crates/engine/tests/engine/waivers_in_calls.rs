@@ -151,8 +151,10 @@ fn a_step_that_is_cut_off_is_owed_until_it_is_waived() {
 
     for (mut family, kind, node) in [(calls, DebtKind::Decision, "k"), (flat, DebtKind::Step, "a")]
     {
-        family.caller(&format!("{HOUR}; complete d user=dep"));
-        assert_eq!(debts(&mut family), [(kind, node.to_owned())]);
+        for act in [HOUR, "complete d user=dep"] {
+            family.caller(act);
+            assert_eq!(debts(&mut family), [(kind, node.to_owned())], "{act}");
+        }
         family.caller(&format!("mend #{} skip {ROOT}", family.incident()));
         assert_eq!((family.state(), debts(&mut family)), ("pay".to_owned(), Vec::new()));
     }

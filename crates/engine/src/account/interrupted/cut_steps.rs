@@ -1,9 +1,11 @@
 //! Whoever decides behind an event does not speak for the people of a temporary step that it has cut off.
 
+use std::collections::BTreeMap;
+
 use bpmn::{ElementIndex, ElementKind};
 
 use super::{event_behind, interrupted, never_reached, visits_in, without_events};
-use crate::account::{Entry, Point, called, dropped, waivers, way};
+use crate::account::{Entry, Point, called, calls, dropped, waivers, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::element::event_sub_process;
@@ -20,6 +22,17 @@ pub(in crate::account) fn owed(
     let mut found = on_way(ctx, branch);
     found.retain(|it| !is_refund(ctx, it.element, payment));
     found
+}
+
+/// Those that a payment further on will miss, if a call has the step.
+pub(in crate::account) fn owed_ahead(ctx: &Ctx<'_>) -> Vec<Entry> {
+    if !ctx.model.has_calls() {
+        return Vec::new();
+    }
+    let mut places =
+        BTreeMap::from_iter(way::tokens(ctx.state()).into_iter().map(|it| (it.1.element(), it.0)));
+    places.retain(|at, _| calls::has_payment_behind(ctx, *at));
+    places.into_values().flat_map(|it| on_way(ctx, it)).collect()
 }
 
 fn is_refund(ctx: &Ctx<'_>, node: ElementIndex, payment: ElementIndex) -> bool {
