@@ -88,6 +88,17 @@ fn a_skip_at_other_work_frees_no_payment() {
     }
 }
 
+#[test]
+fn a_called_process_may_go_back_from_a_waived_value_to_that_of_its_caller() {
+    let mut family =
+        approved(&format!("start s -> w\njob w -> m\njob m -> b\nuser b who=bob -> out\n{PAYS}"));
+    family.child("complete-job w $amount=900");
+    family.child(&format!("mend #{} skip {ROOT}; complete-job m", stop(&family).0));
+    family.child("complete b user=bob $amount=100");
+    assert_eq!(family.members[1].nodes(), ["out"]);
+    assert!(family.members[1].instance.incidents().is_empty());
+}
+
 /// A caller whose call hands everything on to a further process.
 fn nested(caller: &str, inner: &str) -> Family {
     let called = format!("start s -> k\n{}\nflow k -> e\nend e", CALL.replace("child", "inner"));

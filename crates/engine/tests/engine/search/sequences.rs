@@ -98,16 +98,16 @@ fn a_replay_names_a_line_that_is_refused_or_that_is_no_act() {
 }
 
 #[test]
-fn a_called_process_may_go_back_from_a_waived_value_to_that_of_its_caller() {
-    leads_to(
-        &["c", "pay"],
-        "payment in the called process, guarded",
+fn a_correction_in_a_called_process_waives_no_value_of_its_caller() {
+    let correction = "[2] correct b $amount=900 user=root groups=admin reason=search";
+    let acts = format!(
         "start by=ines $amount=100
          complete a user=ann decision=approve
          deliver the start of called
-         [2] correct b $amount=900 user=root groups=admin reason=search
-         [2] complete b user=bob decision=approve $amount=100",
+         {correction}"
     );
+    let found = replayed("payment in the called process, guarded", &acts);
+    assert!(matches!(found, Ok(Replayed::Refused(line, _)) if line == correction));
 }
 
 #[test]
